@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.RpcContext;
@@ -36,6 +37,7 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
     private static final int MAX_QUEUED = 4096;
     private static final long IDLE_SECONDS = 10;
 
+    private final Node node;
     private final RaftObserver observer;
     private final ThreadPoolExecutor executor;
     private final SnapshotPace pace;
@@ -48,7 +50,9 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
      * @param timer for what may not go on at once
      * @param observer told of the snapshots that come in
      */
-    PeerRequests(ThreadNames names, SnapshotPace pace, ScheduledExecutorService timer, RaftObserver observer) {
+    PeerRequests(
+            Node node, ThreadNames names, SnapshotPace pace, ScheduledExecutorService timer, RaftObserver observer) {
+        this.node = node;
         this.pace = pace;
         this.timer = timer;
         this.observer = observer;
@@ -88,12 +92,19 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
                 leaderCalled.set(true);
             }
             PeerConnection connection = connections.computeIfAbsent(from, this::connectionOf);
-            Consumer<Message> observing = observing(request);
+            Consumer<Message> observing =
+                    request instanceof AppendEntriesRequest ? connection.backpressure::answered : observing(request);
             RpcContext context = new Context(connection, answer -> {
                 observing.accept(answer);
                 answer(known, answer, reply);
             });
-            executorFor(request, connection).execute(() -> process(method, connection, context, request));
+            executorFor(request, connection).execute(() -> {
+                if (request instanceof AppendEntriesRequest append && connection.backpressure.refuses(append)) {
+                    answer(known, EntryBackpressure.BUSY, reply);
+                } else {
+                    process(method, connection, context, request);
+                }
+            });
         } catch (InvalidProtocolBufferException | RejectedExecutionException e) {
             reply.failed(e);
         }
@@ -149,7 +160,10 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
 
     private PeerConnection connectionOf(String from) {
         return new PeerConnection(
-                from, new SerialExecutor(executor, MAX_QUEUED), new AppendEntriesRequestProcessor(executor));
+                from,
+                new SerialExecutor(executor, MAX_QUEUED),
+                new AppendEntriesRequestProcessor(executor),
+                new EntryBackpressure(node));
     }
 
     @SuppressWarnings("unchecked")
@@ -209,12 +223,18 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
          */
         private final AppendEntriesRequestProcessor appendEntries;
 
+        private final EntryBackpressure backpressure;
         private final Map<String, Object> attributes = new ConcurrentHashMap<>();
 
-        PeerConnection(String from, Executor inOrder, AppendEntriesRequestProcessor appendEntries) {
+        PeerConnection(
+                String from,
+                Executor inOrder,
+                AppendEntriesRequestProcessor appendEntries,
+                EntryBackpressure backpressure) {
             this.from = from;
             this.inOrder = inOrder;
             this.appendEntries = appendEntries;
+            this.backpressure = backpressure;
         }
 
         @Override

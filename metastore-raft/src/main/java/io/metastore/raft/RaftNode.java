@@ -152,7 +152,7 @@ public final class RaftNode implements AutoCloseable {
                 pace::isSending,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
-        peerRequests = new PeerRequests(threads.names(), pace, threads.timer(), observer);
+        peerRequests = new PeerRequests(node, threads.names(), pace, threads.timer(), observer);
         listening = config.transport().listen(config.memberId(), peerRequests);
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.raft.CounterMachine.Add;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,6 +15,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,6 +51,45 @@ class RaftGroupTest {
         assertThat(group.running().values().stream()
                         .filter(node -> node.leadership().self()))
                 .hasSize(1);
+    }
+
+    /** jraft holds 64 MiB that are not applied, and would be sent what follows them again and again. */
+    @Test
+    void aMemberWithoutRoomForEntriesIsNotSentThemInVain() throws Exception {
+        CompletableFuture<Void> goesOn = new CompletableFuture<>();
+        group.run(3, new CounterMachine() {
+            @Override
+            public void apply(List<CommittedEntry> batch) {
+                goesOn.join();
+                super.apply(batch);
+            }
+        });
+        AtomicInteger callsSinceEntries = new AtomicInteger();
+        group.transport = new Wiretap(group.network, call -> {
+            if (call.to() == 3) {
+                callsSinceEntries.updateAndGet(calls -> call.body().size() > 1_000 ? 0 : calls + 1);
+            }
+            call.passOn();
+        });
+        group.electionTimeout = Duration.ofSeconds(3);
+        group.start(1);
+        group.start(2);
+        RaftNode leader = group.node(group.awaitLeader());
+        try {
+            group.start(3);
+            for (int i = 0; i < 70; i++) {
+                CounterMachine.Add add = new CounterMachine.Add(1, 1 << 20);
+                leader.propose(add);
+                group.acknowledged = add.sum.get(20, TimeUnit.SECONDS);
+            }
+            callsSinceEntries.set(0);
+
+            eventually("heartbeats and probes alone", () -> callsSinceEntries.get() > 40);
+            assertThat(leader.lastLogIndexOf(3).orElseThrow()).isLessThan(70);
+        } finally {
+            goesOn.complete(null);
+        }
+        group.awaitAgreement();
     }
 
     @Test

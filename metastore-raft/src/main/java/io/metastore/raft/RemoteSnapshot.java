@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RemoteSnapshot {
 
+    /** Of the files that list the others, with some 50 bytes for each. */
+    private static final int MAX_LIST_BYTES = 16 << 20;
+
     private static final int ANSWER_MILLIS = 10_000;
     private static final long PAUSE_MILLIS = 100;
     /** A connection that broke is there again by then, if ever. */
@@ -101,7 +104,7 @@ final class RemoteSnapshot {
 
     private byte[] read(String name) throws IOException, UnavailableException, InterruptedException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        read(name, bytes);
+        read(name, MAX_LIST_BYTES, bytes);
         return bytes.toByteArray();
     }
 
@@ -112,7 +115,7 @@ final class RemoteSnapshot {
         CRC32C crc = new CRC32C();
         long length;
         try (OutputStream file = new CheckedOutputStream(Files.newOutputStream(target), crc)) {
-            length = read(name, file);
+            length = read(name, expected.length(), file);
         }
         if (!expected.equals(new SnapshotManifest.Content(length, (int) crc.getValue()))) {
             throw new DamagedException("%s is damaged at the leader".formatted(name));
@@ -121,13 +124,17 @@ final class RemoteSnapshot {
     }
 
     /** Returns how long the file is. */
-    private long read(String name, OutputStream target) throws IOException, UnavailableException, InterruptedException {
+    private long read(String name, long maxBytes, OutputStream target)
+            throws IOException, UnavailableException, InterruptedException {
         long offset = 0;
         GetFileResponse part;
         do {
             part = part(name, offset);
-            part.getData().writeTo(target);
             offset += part.getData().size();
+            if (offset > maxBytes || (part.getData().isEmpty() && !part.getEof())) {
+                throw new DamagedException("%s does not end within %d bytes".formatted(name, maxBytes));
+            }
+            part.getData().writeTo(target);
         } while (!part.getEof());
         return offset;
     }

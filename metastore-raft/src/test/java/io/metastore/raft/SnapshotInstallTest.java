@@ -4,7 +4,9 @@ import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.raft.Wiretap.Call;
 import java.io.IOException;
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member is sent a snapshot, as the others' logs lack what it needs, and something comes in between. */
 @Timeout(90)
@@ -145,6 +149,36 @@ class SnapshotInstallTest {
 
         awaitSnapshotAtLateMember();
         assertThat(lost).hasSizeGreaterThan(1);
+    }
+
+    /** It would fill the heap or the disk, or be waited for without end. */
+    @ParameterizedTest
+    @CsvSource({"manifest, 1048576", "state/parts/counter, 1", "state/parts/counter, 0"})
+    void givesUpAFileThatDoesNotEnd(String file, int partBytes) throws Exception {
+        GetFileResponse more = GetFileResponse.newBuilder()
+                .setEof(false)
+                .setData(ByteString.copyFrom(new byte[partBytes]))
+                .build();
+        AtomicInteger installs = new AtomicInteger();
+        AtomicInteger parts = new AtomicInteger();
+        tap = call -> {
+            if (isInstall(call)) {
+                installs.incrementAndGet();
+            }
+            if (installs.get() == 1
+                    && call.method().equals(PeerMethods.GET_FILE)
+                    && part(call).getFilename().equals(file)
+                    && parts.incrementAndGet() < 50) {
+                call.reply().answered(PeerMethods.of(part(call)).bytesOf(more));
+            } else {
+                call.passOn();
+            }
+        };
+
+        group.start(LATE);
+
+        awaitSnapshotAtLateMember();
+        assertThat(parts).hasValueBetween(1, 17);
     }
 
     @Test

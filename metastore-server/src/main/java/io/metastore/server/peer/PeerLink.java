@@ -61,8 +61,7 @@ final class PeerLink implements AutoCloseable {
         void removed();
     }
 
-    /** @param total what is pending on the same stream */
-    private record Pending(PeerTransport.Reply reply, AtomicLong total, int bytes, long deadlineNanos) {}
+    private record Pending(PeerTransport.Reply reply, Outbound stream, int bytes, long deadlineNanos) {}
 
     private final long member;
     private final Supplier<List<URI>> addresses;
@@ -70,8 +69,6 @@ final class PeerLink implements AutoCloseable {
     private final long maxPendingBytes;
     private final PeerTraffic traffic;
     private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
-    private final AtomicLong pendingBytes = new AtomicLong();
-    private final AtomicLong pendingEntryBytes = new AtomicLong();
     private final AtomicLong nextId = new AtomicLong();
     private final Object lock = new Object();
 
@@ -143,11 +140,6 @@ final class PeerLink implements AutoCloseable {
             notSent(reply, "no connection to member %x".formatted(member));
             return;
         }
-        AtomicLong total = withEntries ? pendingEntryBytes : pendingBytes;
-        if (total.get() > maxPendingBytes) {
-            notSent(reply, "too much is on its way");
-            return;
-        }
         long id = nextId.incrementAndGet();
         PeerCall message = PeerCall.newBuilder()
                 .setId(id)
@@ -156,16 +148,18 @@ final class PeerLink implements AutoCloseable {
                 .setBodyCrc32C(PeerListener.crc32c(body))
                 .build();
         long now = System.nanoTime();
+        Outbound stream;
         synchronized (lock) {
-            if (state == State.UP) {
-                total.addAndGet(body.length);
-                pending.put(id, new Pending(reply, total, body.length, now + timeoutMillis * 1_000_000));
-                streams.get(withEntries ? 0 : 1).call.sendMessage(message);
+            stream = state == State.UP ? streams.get(withEntries ? 0 : 1) : null;
+            if (stream != null && stream.hasRoom()) {
+                stream.pendingBytes.addAndGet(body.length);
+                pending.put(id, new Pending(reply, stream, body.length, now + timeoutMillis * 1_000_000));
+                stream.call.sendMessage(message);
                 traffic.sent(message.getSerializedSize());
                 return;
             }
         }
-        notSent(reply, "no connection to member %x".formatted(member));
+        notSent(reply, stream == null ? "no connection to member %x".formatted(member) : "too much is on its way");
     }
 
     private void notSent(PeerTransport.Reply reply, String why) {
@@ -183,6 +177,7 @@ final class PeerLink implements AutoCloseable {
                 Pending gaveUp = take(each.getKey());
                 if (gaveUp != null) {
                     late = true;
+                    gaveUp.stream().overdueBytes.addAndGet(gaveUp.bytes());
                     traffic.notSent(1);
                     gaveUp.reply().failed(new TimeoutException("no answer from member %x".formatted(member)));
                 }
@@ -218,7 +213,7 @@ final class PeerLink implements AutoCloseable {
     private @Nullable Pending take(long id) {
         Pending taken = pending.remove(id);
         if (taken != null) {
-            taken.total().addAndGet(-taken.bytes());
+            taken.stream().pendingBytes.addAndGet(-taken.bytes());
         }
         return taken;
     }
@@ -281,6 +276,9 @@ final class PeerLink implements AutoCloseable {
         private final URI url;
         private final ManagedChannel channel;
         private final ClientCall<PeerCall, PeerAnswer> call;
+        private final AtomicLong pendingBytes = new AtomicLong();
+        /** Of calls that were given up. On a slow network they still wait to be sent, and take memory. */
+        private final AtomicLong overdueBytes = new AtomicLong();
 
         Outbound(URI url) {
             this.url = url;
@@ -291,6 +289,13 @@ final class PeerLink implements AutoCloseable {
         void start() {
             call.start(this, owner.headersTo(member).toMetadata());
             call.request(Integer.MAX_VALUE);
+        }
+
+        boolean hasRoom() {
+            if (overdueBytes.get() > 0 && call.isReady()) { // all has left
+                overdueBytes.set(0);
+            }
+            return pendingBytes.get() + overdueBytes.get() <= maxPendingBytes;
         }
 
         void cancel(String why) {

@@ -176,6 +176,39 @@ class PeerNetworkTest {
                 .containsExactly(1);
     }
 
+    @Test
+    void whatWasGivenUpCountsUntilItHasLeft() throws Exception {
+        URI first = member(1, 11);
+        member(1, 12);
+        CompletableFuture<Void> reads = new CompletableFuture<>();
+        networks.get(0).handle("stall", (from, body, reply) -> reads.join());
+        PeerNetwork second = networks.get(1);
+        second.suggest(11, List.of(first));
+        Eventually.await(BOUND, () -> "a connection", () -> reaches(second, 11));
+        byte[] body = new byte[MAX_MESSAGE_BYTES / 2];
+        List<CompletableFuture<byte[]>> calls = new ArrayList<>();
+
+        try {
+            for (int half = 0; half < 2; half++) { // each alone fits
+                for (int i = 0; i < 100; i++) {
+                    calls.add(second.call(11, "stall", body, Duration.ofMillis(100)));
+                }
+                Eventually.await(
+                        BOUND, () -> "all are given up", () -> calls.stream().allMatch(CompletableFuture::isDone));
+            }
+        } finally {
+            reads.complete(null);
+        }
+
+        assertThatThrownBy(calls.get(calls.size() - 1)::get)
+                .cause()
+                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
+                        .isEqualTo(PeerException.Kind.NOT_SENT));
+        assertThat(Eventually.answer(BOUND, () -> second.call(11, "echo", new byte[] {1}, BOUND)
+                        .get()))
+                .containsExactly(1);
+    }
+
     /** Heartbeats alone would keep the lead for one whose entries do not arrive. */
     @Test
     void withTheConnectionForEntriesTheOtherEndsToo() throws Exception {

@@ -13,7 +13,8 @@ import java.util.Queue;
 
 /**
  * Lets a request of a connection pass when the one before it is answered, so that clients which do not wait for their
- * answers get them in order. What waits meanwhile is what one read brought.
+ * answers get them in order, and only while the client takes its answers, which would else pile up here. What waits meanwhile is
+ * what one read brought.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // whoever wrote has the promise
 final class OneRequestAtATime extends ChannelDuplexHandler {
@@ -22,12 +23,17 @@ final class OneRequestAtATime extends ChannelDuplexHandler {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        if (!later.isEmpty() || (unanswered && message instanceof HttpRequest)) {
+        if (!later.isEmpty() || mustWait(context, message)) {
             later.add(message);
             context.channel().config().setAutoRead(false);
             return;
         }
         pass(context, message);
+    }
+
+    private boolean mustWait(ChannelHandlerContext context, Object message) {
+        return message instanceof HttpRequest
+                && (unanswered || !context.channel().isWritable());
     }
 
     private void pass(ChannelHandlerContext context, Object message) {
@@ -45,9 +51,19 @@ final class OneRequestAtATime extends ChannelDuplexHandler {
         }
         if (message instanceof LastHttpContent) {
             unanswered = false;
-            if (!later.isEmpty()) {
-                context.executor().execute(() -> passOn(context));
-            }
+            passOnSoon(context);
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        passOnSoon(context);
+        context.fireChannelWritabilityChanged();
+    }
+
+    private void passOnSoon(ChannelHandlerContext context) {
+        if (!later.isEmpty() && !unanswered) {
+            context.executor().execute(() -> passOn(context));
         }
     }
 
@@ -56,7 +72,7 @@ final class OneRequestAtATime extends ChannelDuplexHandler {
     }
 
     private void passOn(ChannelHandlerContext context) {
-        while (!later.isEmpty() && !(unanswered && later.peek() instanceof HttpRequest)) {
+        while (!later.isEmpty() && !mustWait(context, later.element())) {
             pass(context, later.remove());
         }
         if (later.isEmpty()) {

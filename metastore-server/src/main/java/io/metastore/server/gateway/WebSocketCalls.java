@@ -1,6 +1,7 @@
 package io.metastore.server.gateway;
 
 import io.grpc.Status;
+import io.metastore.api.EtcdError;
 import io.metastore.server.gateway.Routes.Route;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,6 +26,7 @@ import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.WebSocketCloseStatus;
 import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshakerFactory;
 import io.netty.util.ReferenceCountUtil;
@@ -82,7 +84,17 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Answe
             }
             pipeline.addLast(this);
             begin(pipeline.context(this), route, headers);
+            pipeline.replace(
+                    WebSocketFrameDecoder.class,
+                    "frames",
+                    new BoundedFrameDecoder(parts.maxBodyBytes(), parts.bodies(), this::refuseFrame));
         });
+    }
+
+    private void refuseFrame() {
+        gone();
+        GatewayCall.refuse(EtcdError.TOO_MANY_REQUESTS.status(), this, buffer(128));
+        context().close(); // now: who does not read the refusal would keep the memory
     }
 
     /** Without any of these Netty would throw. */

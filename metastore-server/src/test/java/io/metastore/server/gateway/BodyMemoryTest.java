@@ -9,6 +9,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -16,6 +17,7 @@ import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpVersion;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,6 +81,35 @@ class BodyMemoryTest {
 
         first.finishAndReleaseAll();
         assertThat(begin().outboundMessages()).isEmpty();
+    }
+
+    /** A WebSocket on which 100 KiB have come of a frame of 200. */
+    private EmbeddedChannel beginFrame() {
+        EmbeddedChannel connection = new EmbeddedChannel(new HttpServerCodec(), new GatewayHandler(parts));
+        String upgrade = "GET /v3/watch HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
+        connection.writeInbound(Unpooled.copiedBuffer(upgrade, US_ASCII));
+        connection.releaseOutbound();
+        // Text, with a length of eight bytes and a mask of zeros.
+        connection.writeInbound(Unpooled.buffer(101 * KIB)
+                .writeShort(0x81ff)
+                .writeLong(200L * KIB)
+                .writeZero(4 + 100 * KIB));
+        return connection;
+    }
+
+    @Test
+    void framesOfWebSocketsCountFromTheirFirstBytesOn() {
+        EmbeddedChannel first = beginFrame();
+        assertThat(first.isOpen()).isTrue();
+        assertThat(begin().outboundMessages()).isEmpty();
+
+        EmbeddedChannel refused = beginFrame();
+        assertThat(refused.<ByteBuf>readOutbound().toString(UTF_8)).contains("etcdserver: too many requests");
+        assertThat(refused.isOpen()).isFalse();
+
+        first.finishAndReleaseAll();
+        assertThat(beginFrame().isOpen()).isTrue();
     }
 
     /** However long its answer takes, and the next request of its connection. */

@@ -30,6 +30,8 @@ final class Logins {
     private static final int MAX_COMPANIONS = 10_000;
     /** Who has a longer one waits for a comparison of his own, of which there are few. */
     private static final int LONGEST_SHARED_NAME = 1_000;
+    /** Anybody can send one of a MiB. */
+    private static final int LONGEST_LOGGED_NAME = 256;
 
     private final AuthService.Parts parts;
 
@@ -61,7 +63,9 @@ final class Logins {
         AuthState auth = parts.access().state();
         return checkPassword(name, password, auth).thenCompose(right -> {
             if (!right) {
-                LOG.warn("invalid authentication was requested user={}", name);
+                LOG.warn(
+                        "invalid authentication was requested user={}",
+                        name.substring(0, Math.min(name.length(), LONGEST_LOGGED_NAME)));
                 return CompletableFuture.failedFuture(EtcdError.AUTH_FAILED.exception());
             }
             return issue(name, auth).thenCompose(response -> {

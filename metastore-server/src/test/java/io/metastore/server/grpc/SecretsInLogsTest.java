@@ -53,6 +53,8 @@ class SecretsInLogsTest {
                     .isNotEqualTo("OK");
             assertThat(AuthFixture.failure(() -> AuthFixture.put(users.as(token), "z")))
                     .isNotEqualTo("OK");
+            assertThat(AuthFixture.failure(() -> users.token("n".repeat(100_000), "wrong-secret")))
+                    .isNotEqualTo("OK");
             var changed = users.auth()
                     .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
                             .setName("alice")
@@ -76,5 +78,8 @@ class SecretsInLogsTest {
                         token,
                         "$2a$",
                         "$2b$");
+        assertThat(logged.contains("n".repeat(2_000)))
+                .as("a name of any length")
+                .isFalse();
     }
 }

@@ -48,11 +48,13 @@ import java.util.List;
 final class RequestDetail {
     /** So much of a key is told. */
     static final int MAX_KEY_BYTES = 1 << 10;
-    /** So many ranges of a transaction are told. */
+    /** So many ranges that a transaction reads are told, and as many that it writes: the one cannot hide the other. */
     static final int MAX_RANGES = 256;
 
     private final LineBuffer line;
     private int ranges;
+    private int reads;
+    private int writes;
 
     RequestDetail(LineBuffer line) {
         this.line = line;
@@ -60,6 +62,8 @@ final class RequestDetail {
 
     void write(MessageLite request) {
         ranges = 0;
+        reads = 0;
+        writes = 0;
         if (request instanceof PutRequest put) {
             range("", put.getKey(), ByteString.EMPTY);
             endRanges();
@@ -90,7 +94,7 @@ final class RequestDetail {
 
     private void txn(TxnRequest txn) {
         for (Compare compare : txn.getCompareList()) {
-            range("compare", compare.getKey(), compare.getRangeEnd());
+            read("compare", compare.getKey(), compare.getRangeEnd());
         }
         operations(txn.getSuccessList());
         operations(txn.getFailureList());
@@ -101,12 +105,12 @@ final class RequestDetail {
             switch (operation.getRequestCase()) {
                 case REQUEST_RANGE -> {
                     RangeRequest get = operation.getRequestRange();
-                    range("range", get.getKey(), get.getRangeEnd());
+                    read("range", get.getKey(), get.getRangeEnd());
                 }
-                case REQUEST_PUT -> range("put", operation.getRequestPut().getKey(), ByteString.EMPTY);
+                case REQUEST_PUT -> written("put", operation.getRequestPut().getKey(), ByteString.EMPTY);
                 case REQUEST_DELETE_RANGE -> {
                     DeleteRangeRequest delete = operation.getRequestDeleteRange();
-                    range("delete", delete.getKey(), delete.getRangeEnd());
+                    written("delete", delete.getKey(), delete.getRangeEnd());
                 }
                 case REQUEST_TXN -> txn(operation.getRequestTxn());
                 case REQUEST_NOT_SET -> {}
@@ -225,11 +229,20 @@ final class RequestDetail {
         endRanges();
     }
 
+    private void read(String operation, ByteString key, ByteString end) {
+        if (++reads <= MAX_RANGES) {
+            range(operation, key, end);
+        }
+    }
+
+    private void written(String operation, ByteString key, ByteString end) {
+        if (++writes <= MAX_RANGES) {
+            range(operation, key, end);
+        }
+    }
+
     private void range(String operation, ByteString key, ByteString end) {
         ranges++;
-        if (ranges > MAX_RANGES) {
-            return;
-        }
         if (operation.isEmpty()) {
             line.raw(ranges == 1 ? ",\"keys\":[{\"key\":" : ",{\"key\":");
         } else {
@@ -251,8 +264,8 @@ final class RequestDetail {
         if (ranges > 0) {
             line.raw(']');
         }
-        if (ranges > MAX_RANGES) {
-            line.raw(",\"more_keys\":").number(ranges - MAX_RANGES);
+        if (reads + writes > ranges) {
+            line.raw(",\"more_keys\":").number((long) reads + writes - ranges);
         }
     }
 }

@@ -187,5 +187,10 @@ class RequestDetailTest {
             txn.addCompare(Compare.getDefaultInstance());
         }
         assertThat(lineOf(txn.build())).endsWith("],\"more_keys\":" + (1000 - RequestDetail.MAX_RANGES));
+
+        txn.addFailureBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));
+        assertThat(lineOf(txn.build()))
+                .as("what is written behind many reads")
+                .endsWith("{\"op\":\"put\",\"key\":\"last\"}],\"more_keys\":" + (1000 - RequestDetail.MAX_RANGES));
     }
 }

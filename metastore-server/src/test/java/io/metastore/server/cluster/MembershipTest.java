@@ -24,6 +24,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -90,6 +91,25 @@ class MembershipTest {
         var unused = MaintenanceGrpc.newBlockingStub(from.channel())
                 .withDeadlineAfter(20, TimeUnit.SECONDS)
                 .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(to.id()).build());
+    }
+
+    @Test
+    void whileAMemberIsAwayOnlyItsOwnRemovalIsAllowed() throws Exception {
+        cluster = new LocalCluster(directory, 3, Map.of());
+        LocalMember away = cluster.awaitFollower();
+        long awayId = away.id();
+        cluster.stop(away);
+        LocalMember leader = cluster.awaitLeader();
+        long neededId = cluster.awaitFollower().id();
+
+        // For longer than new connections count as unhealthy anyway.
+        boolean allowed = Eventually.holds(
+                Duration.ofSeconds(6), () -> remove(leader, neededId).size() < 3);
+
+        assertThat(allowed).isFalse();
+        assertThatThrownBy(() -> remove(leader, neededId)).hasMessageContaining(EtcdError.UNHEALTHY.text());
+        assertThatThrownBy(() -> add(leader, "m4")).hasMessageContaining(EtcdError.UNHEALTHY.text());
+        assertThat(remove(leader, awayId)).hasSize(2);
     }
 
     @Test

@@ -20,16 +20,20 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,7 +55,9 @@ class ClusterIT {
     @BeforeAll
     void start(@TempDir Path directory) {
         Program program = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
-        cluster = new ProcessCluster(program.withFlags("--snapshot-count=200"), directory, 3).start();
+        cluster = new ProcessCluster(
+                        program.withFlags("--snapshot-count=200", "--snapshot-transfer-megabytes=4"), directory, 3)
+                .start();
     }
 
     @AfterAll
@@ -109,10 +115,7 @@ class ClusterIT {
     @Test
     void aMemberThatIsBehindTheLogGetsASnapshot() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember behind = cluster.members().stream()
-                .filter(member -> member != leader)
-                .findFirst()
-                .orElseThrow();
+        ProcessMember behind = otherThan(leader);
         behind.kill();
         for (int i = 0; i < 1000; i++) {
             put(leader, "k" + i % 100, 20);
@@ -125,14 +128,58 @@ class ClusterIT {
         assertThat(behind.log().substring(logged)).contains("snapshot loaded");
     }
 
+    @Test
+    void aMemberMayBeKilledAtEachStepOfTakingASnapshot() throws Exception {
+        ProcessMember leader = awaitLeader();
+        ProcessMember behind = otherThan(leader);
+        behind.kill();
+        byte[] value = new byte[1 << 20];
+        for (int i = 0; i < 8; i++) { // two seconds of a transfer
+            new Random(i).nextBytes(value);
+            var unused = kv(leader)
+                    .put(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("large"))
+                            .setValue(ByteString.copyFrom(value))
+                            .build());
+        }
+        for (int i = 0; i < 1000; i++) {
+            put(leader, "k" + i % 100, 20);
+        }
+        Path snapshots = behind.dataDir().resolve("member/raft/snapshot");
+        Path fetched = snapshots.resolve("temp");
+
+        killWhen(behind, "a part has come", () -> bytesIn(fetched) > 0);
+        killWhen(behind, "half has come", () -> bytesIn(fetched) > 4 << 20);
+        killWhen(behind, "all has come", () -> !Files.exists(fetched) && bytesIn(snapshots) >= 8 << 20);
+        behind.start().kill();
+        behind.start();
+
+        awaitEqualHashes();
+    }
+
+    private static void killWhen(ProcessMember member, String step, Eventually.Condition reached) {
+        member.launch();
+        Eventually.await(BOUND, () -> step, reached);
+        member.kill();
+    }
+
+    private static long bytesIn(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(Files::isRegularFile)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
+        }
+    }
+
+    private ProcessMember otherThan(ProcessMember one) {
+        return cluster.member(cluster.member(0) == one ? 1 : 0);
+    }
+
     /** What brings it up to date is a snapshot, with more in it than the watch asks for. */
     @Test
     void aWatchOfTheFutureHearsNothingEarlierAtAMemberThatLagsBehind() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember behind = cluster.members().stream()
-                .filter(member -> member != leader)
-                .findFirst()
-                .orElseThrow();
+        ProcessMember behind = otherThan(leader);
         long start = header(leader).getRevision() + 500;
         RecordedWatch watch = RecordedWatch.start(
                 Channels.of(behind),
@@ -210,10 +257,7 @@ class ClusterIT {
     @Test
     void aLeaderThatWasPausedTellsNothingOld() throws Exception {
         ProcessMember paused = awaitLeader();
-        ProcessMember other = cluster.members().stream()
-                .filter(member -> member != paused)
-                .findFirst()
-                .orElseThrow();
+        ProcessMember other = otherThan(paused);
         RangeRequest question = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("while it was paused"))
                 .build();
@@ -224,6 +268,8 @@ class ClusterIT {
             answer = KVGrpc.newFutureStub(Channels.of(paused))
                     .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
                     .range(question);
+            // Meanwhile the question arrives.
+            assertThat(Eventually.holds(Duration.ofMillis(200), answer::isDone)).isFalse();
         } finally {
             paused.resume();
         }
@@ -234,10 +280,7 @@ class ClusterIT {
     @Test
     void etcdctlHandsTheLeadOver() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember next = cluster.members().stream()
-                .filter(member -> member != leader)
-                .findFirst()
-                .orElseThrow();
+        ProcessMember next = otherThan(leader);
         String from = Long.toHexString(header(leader).getMemberId());
         String to = Long.toHexString(header(next).getMemberId());
 

@@ -30,16 +30,15 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.tls.TestCa;
 import io.metastore.server.tls.TestCa.Issued;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.net.Socket;
-import java.nio.ByteBuffer;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,8 +46,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -68,14 +65,10 @@ class AbuseIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int PROBES = 200;
     private static final int IN_FLIGHT = 16;
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+    /** The heap of 1 GiB, as much again for buffers, and half of it for the engine and the JVM itself. */
+    private static final long MAX_RESIDENT_BYTES = 2_560L << 20;
 
-    private static final byte DATA = 0;
-    private static final byte HEADERS = 1;
-    private static final byte RST_STREAM = 3;
-    private static final byte SETTINGS = 4;
-    private static final byte PING = 6;
-    private static final byte END_HEADERS = 4;
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     @TempDir
     Path directory;
@@ -95,8 +88,9 @@ class AbuseIT {
     @BeforeEach
     void start() {
         Issued server = new TestCa(directory, "ca").issue("server");
-        Program program =
-                Binaries.metastore().withFlags("--cert-file=" + server.certificate(), "--key-file=" + server.key());
+        Program program = Binaries.metastore()
+                .withEnvironment("METASTORE_HEAP", "1g")
+                .withFlags("--cert-file=" + server.certificate(), "--key-file=" + server.key());
         member = new ProcessMember(program, directory.resolve("data"))
                 .securedToo()
                 .start();
@@ -118,28 +112,61 @@ class AbuseIT {
         int silent = affordable(10_000);
         abuses.put(silent + " connections that say nothing", () -> open(silent, ""));
         abuses.put("1,000 handshakes that are not finished", () -> {
-            byte[] hello = clientHello();
+            byte[] hello = HostileBytes.clientHello();
             for (int i = 0; i < 1_000; i++) {
                 say(hello);
             }
+            awaitAllClosed();
         });
-        abuses.put("500 requests that do not come to their end", () -> open(500, "GET /health HTTP/1.1\r\nX-Slow: "));
+        abuses.put("500 requests that do not come to their end", () -> {
+            open(500, "GET /health HTTP/1.1\r\nX-Slow: ");
+            awaitAllClosed();
+        });
         abuses.put("50 MB of headers", () -> open(50, "GET /health HTTP/1.1\r\nX-Long: " + "x".repeat(1_000_000)));
         String unfinished = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 9000000\r\n\r\n{\"key\":\""
                 + "A".repeat(8_000_000);
         abuses.put("100 puts over HTTP that stop after 8 MB", () -> open(100, unfinished));
-        byte[] unfinishedPuts = unfinishedPuts(2);
+        byte[] unfinishedPuts = HostileBytes.unfinishedPuts(2);
         abuses.put("1,000 puts over gRPC that stop after 5 MB", () -> {
             for (int i = 0; i < 500; i++) {
-                http2(unfinishedPuts);
+                say(unfinishedPuts);
             }
         });
-        abuses.put("100,000 pings", () -> http2(repeated(100_000, frame(PING, 0, 0, new byte[8]))));
+        abuses.put("100,000 pings", () -> awaitClosed(say(HostileBytes.pings(100_000))));
+        abuses.put("50 MB of headers over HTTP/2", () -> {
+            for (int i = 0; i < 50; i++) {
+                awaitClosed(say(HostileBytes.continuations(1_000)));
+            }
+        });
+        abuses.put("200 frames of WebSockets that stop after 8 MB", () -> {
+            byte[] frame = HostileBytes.unfinishedWebSocketFrame();
+            for (int i = 0; i < 200; i++) {
+                Socket socket = say(HostileBytes.webSocketUpgrade());
+                assertThat(socket.getInputStream().readNBytes(12))
+                        .asString(US_ASCII)
+                        .endsWith("101");
+                say(socket, frame);
+            }
+        });
+        abuses.put("5,000 answers of 700 KB that are not read", () -> {
+            kv().put(put("abc", 525_000)).get();
+            open(50, range("{\"key\":\"YWJj\"}").repeat(100));
+        });
+        abuses.put("900 requests of malformed JSON", () -> {
+            for (String json : List.of("{\"key\":", "{\"key\":\"*\"}", "[".repeat(100_000))) {
+                open(300, range(json));
+            }
+            for (Socket socket : sockets) {
+                assertThat(socket.getInputStream().readNBytes(12))
+                        .asString(US_ASCII)
+                        .endsWith("400");
+            }
+        });
         // A connection that has more of them is closed.
-        byte[] resets = resets(20_000);
+        byte[] resets = HostileBytes.resets(20_000);
         abuses.put("100,000 calls that are reset", () -> {
             for (int i = 0; i < 5; i++) {
-                http2(resets);
+                say(resets);
             }
         });
         abuses.put("50 requests that grow to 16 MiB when unpacked", () -> calls(50, this::bomb));
@@ -149,6 +176,7 @@ class AbuseIT {
             calls(200, this::ranges);
         });
         abuses.put("50,000 watches of the key that the other client puts", () -> watch(50_000));
+        abuses.put("nothing any more", () -> {});
 
         for (Map.Entry<String, Abuse> abuse : abuses.entrySet()) {
             assertOtherIsServed(abuse.getKey(), abuse.getValue());
@@ -179,6 +207,10 @@ class AbuseIT {
             }
             Futures.successfulAsList(logins).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         });
+        Metadata forged = new Metadata();
+        forged.put(TOKEN, "forgedforgedforg.1");
+        KVGrpc.KVFutureStub forger = kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forged));
+        assertOtherIsServed("10,000 forged tokens", () -> calls(10_000, () -> forger.put(put("forged", 1))));
     }
 
     private static AuthenticateRequest login(String password) {
@@ -197,10 +229,13 @@ class AbuseIT {
         probe.awaitMore(PROBES);
         probe.stopped = true;
         thread.join(PATIENCE.toMillis());
+        long resident = residentBytes();
         release();
 
-        System.out.printf("%-50s %s, %d MiB%n", meanwhile, probe, residentBytes() >> 20);
+        System.out.printf("%-50s %s, %d MiB%n", meanwhile, probe, resident >> 20);
         assertThat(member.isAlive()).isTrue();
+        assertThat(member.log()).as(meanwhile).doesNotContain("MemoryError");
+        assertThat(resident).as(meanwhile).isLessThan(MAX_RESIDENT_BYTES);
         assertThat(probe.failures).as(meanwhile).isEmpty();
         assertThat(probe.p99Millis()).as(meanwhile).isLessThan(1_000);
     }
@@ -238,40 +273,47 @@ class AbuseIT {
         return (int) most;
     }
 
-    /** What a client of TLS says first. The member answers, and waits. */
-    private static byte[] clientHello() throws Exception {
-        SSLEngine client = SSLContext.getDefault().createSSLEngine();
-        client.setUseClientMode(true);
-        client.beginHandshake();
-        ByteBuffer hello = ByteBuffer.allocate(client.getSession().getPacketBufferSize());
-        client.wrap(ByteBuffer.allocate(0), hello);
-        return Arrays.copyOf(hello.array(), hello.position());
-    }
-
     private void open(int connections, String beginning) throws IOException {
         for (int i = 0; i < connections; i++) {
             say(beginning.getBytes(US_ASCII));
         }
     }
 
-    private void http2(byte[] frames) throws IOException {
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
-        all.writeBytes(frame(SETTINGS, 0, 0, new byte[0]));
-        all.writeBytes(frames);
-        say(all.toByteArray());
-    }
-
     /** On a connection of its own, which stays open if the member lets it. */
-    private void say(byte[] bytes) throws IOException {
+    private Socket say(byte[] bytes) throws IOException {
         String endpoint = member.endpoint();
         int colon = endpoint.lastIndexOf(':');
         Socket socket = new Socket(endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1)));
         sockets.add(socket);
+        socket.setSoTimeout((int) PATIENCE.toMillis());
+        say(socket, bytes);
+        return socket;
+    }
+
+    private static void say(Socket socket, byte[] bytes) {
         try {
             socket.getOutputStream().write(bytes);
         } catch (IOException cutOff) {
             // It has heard enough.
+        }
+    }
+
+    private static String range(String json) {
+        return "POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: " + json.length() + "\r\n\r\n" + json;
+    }
+
+    private void awaitAllClosed() throws IOException {
+        for (Socket socket : sockets) {
+            awaitClosed(socket);
+        }
+    }
+
+    /** By the member. */
+    private static void awaitClosed(Socket socket) throws IOException {
+        try {
+            socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+        } catch (SocketException reset) {
+            // It had not read all. A timeout is another exception.
         }
     }
 
@@ -286,70 +328,6 @@ class AbuseIT {
         sockets.clear();
         watching.forEach(ManagedChannel::shutdownNow);
         watching.clear();
-    }
-
-    private static byte[] frame(byte type, int flags, int stream, byte[] payload) {
-        return ByteBuffer.allocate(9 + payload.length)
-                .put((byte) (payload.length >> 16))
-                .putShort((short) payload.length)
-                .put(type)
-                .put((byte) flags)
-                .putInt(stream)
-                .put(payload)
-                .array();
-    }
-
-    private static byte[] repeated(int times, byte[] frame) {
-        ByteBuffer all = ByteBuffer.allocate(times * frame.length);
-        for (int i = 0; i < times; i++) {
-            all.put(frame);
-        }
-        return all.array();
-    }
-
-    /** Calls of KV/Range that are given up before they say what they want. */
-    private static byte[] resets(int calls) {
-        byte[] headers = headers("/etcdserverpb.KV/Range");
-        byte[] cancel = {0, 0, 0, 8};
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (int i = 0; i < calls; i++) {
-            int stream = 2 * i + 1;
-            all.writeBytes(frame(HEADERS, END_HEADERS, stream, headers));
-            all.writeBytes(frame(RST_STREAM, 0, stream, cancel));
-        }
-        return all.toByteArray();
-    }
-
-    /** Each announces 6 MB, of which the last does not come. */
-    private static byte[] unfinishedPuts(int calls) {
-        byte[] headers = headers("/etcdserverpb.KV/Put");
-        byte[] beginning = ByteBuffer.allocate(16 << 10).putInt(1, 6_000_000).array();
-        byte[] more = new byte[16 << 10];
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        for (int i = 0; i < calls; i++) {
-            int stream = 2 * i + 1;
-            all.writeBytes(frame(HEADERS, END_HEADERS, stream, headers));
-            all.writeBytes(frame(DATA, 0, stream, beginning));
-            all.writeBytes(repeated(304, frame(DATA, 0, stream, more)));
-        }
-        return all.toByteArray();
-    }
-
-    private static byte[] headers(String method) {
-        ByteArrayOutputStream headers = new ByteArrayOutputStream();
-        headers.write(0x83); // :method POST
-        headers.write(0x86); // :scheme http
-        literal(headers, new byte[] {0x04}, method); // :path
-        literal(headers, new byte[] {0x01}, "localhost"); // :authority
-        literal(headers, new byte[] {0x0f, 0x10}, "application/grpc"); // content-type
-        return headers.toByteArray();
-    }
-
-    /** A header whose name is in HPACK's static table, which does not go into the dynamic one. */
-    private static void literal(ByteArrayOutputStream headers, byte[] name, String value) {
-        headers.writeBytes(name);
-        headers.write(value.length());
-        headers.writeBytes(value.getBytes(US_ASCII));
     }
 
     // ---- calls

@@ -37,13 +37,14 @@ final class FaultRun {
         this.round = round;
     }
 
-    /** One round at least on each cluster; no further one begins when the time has passed or something was found. */
-    void run(int clusters, Duration time) throws Exception {
+    /** One round at least on each cluster; no further one begins when the time has passed, so many have begun, or something was found. */
+    void run(int clusters, Duration time, long mostRounds) throws Exception {
+        AtomicLong begun = new AtomicLong(clusters);
         long end = System.nanoTime() + time.toNanos();
         Callable<Void> oneAfterTheOther = () -> {
             do {
                 runNext();
-            } while (!over && System.nanoTime() - end < 0);
+            } while (!over && System.nanoTime() - end < 0 && begun.incrementAndGet() <= mostRounds);
             return null;
         };
         ExecutorService threads = Executors.newFixedThreadPool(clusters);

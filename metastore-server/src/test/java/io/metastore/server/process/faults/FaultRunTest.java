@@ -25,7 +25,7 @@ class FaultRunTest {
             report.addInjection(FaultKind.KILL_ALL, "seed " + seed);
         });
 
-        run.run(2, Duration.ZERO);
+        run.run(2, Duration.ZERO, Long.MAX_VALUE);
 
         assertThat(run.report().rounds()).isEqualTo(2);
         assertThat(run.report().injected()).isEqualTo(2);
@@ -40,7 +40,7 @@ class FaultRunTest {
             }
         });
 
-        run.run(2, LONGER_THAN_THE_TEST);
+        run.run(2, LONGER_THAN_THE_TEST, Long.MAX_VALUE);
 
         assertThat(run.report().violations()).containsExactly(new Violation(Rule.LEASE_ENDS, "seed 9: one is left"));
     }
@@ -51,8 +51,17 @@ class FaultRunTest {
             throw new AssertionError("no disk");
         });
 
-        assertThatThrownBy(() -> run.run(2, LONGER_THAN_THE_TEST))
+        assertThatThrownBy(() -> run.run(2, LONGER_THAN_THE_TEST, Long.MAX_VALUE))
                 .hasMessageContaining("the round of seed")
                 .hasRootCauseMessage("no disk");
+    }
+
+    @Test
+    void endsAfterSoManyRounds() throws Exception {
+        FaultRun run = new FaultRun(1, (seed, report) -> report.addRound());
+
+        run.run(2, Duration.ofHours(1), 5);
+
+        assertThat(run.report().rounds()).isEqualTo(5);
     }
 }

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 public final class Eventually {
 
     private static final long PAUSE_NANOS = Duration.ofMillis(5).toNanos();
+    private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
 
     private Eventually() {}
 
@@ -21,14 +22,15 @@ public final class Eventually {
     /** True as soon as the condition holds, false when the bound passed first. What it throws counts as "not yet". */
     public static boolean holds(Duration bound, Condition condition) {
         long deadline = System.nanoTime() + bound.toNanos();
-        while (true) {
+        // Less and less often: a look may be a call, and takes a core from what is waited for.
+        for (long pause = PAUSE_NANOS; ; pause = Math.min(LONGEST_PAUSE_NANOS, pause + pause / 8)) {
             if (met(condition)) {
                 return true;
             }
             if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
                 return false;
             }
-            LockSupport.parkNanos(PAUSE_NANOS);
+            LockSupport.parkNanos(Math.min(pause, deadline - System.nanoTime()));
         }
     }
 

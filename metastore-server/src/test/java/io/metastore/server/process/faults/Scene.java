@@ -107,7 +107,6 @@ final class Scene {
                 members.stream().collect(Collectors.toMap(member -> member, load::acknowledgedWrites));
         for (int member : members) {
             Eventually.holds(SERVING_BOUND, () -> {
-                load.reconnect();
                 boolean hadEnded = !member(member).isAlive();
                 meanwhile.run(); // may start it again
                 return load.acknowledgedWrites(member) > before.get(member)

@@ -21,8 +21,14 @@ final class SocketOwner {
 
     /** The process, of those given, that holds the end of the connection with these ports; empty if it is gone. */
     static OptionalLong of(int localPort, int remotePort, List<Long> processes) throws IOException {
-        for (String table : List.of("tcp", "tcp6")) {
-            for (String line : Files.readAllLines(Path.of("/proc/net", table))) {
+        String port = ":%04X ".formatted(localPort);
+        // Reading a table takes the kernel milliseconds. Sockets of a JVM are mostly in the first.
+        for (String table : List.of("tcp6", "tcp")) {
+            Path file = Path.of("/proc/net", table);
+            for (String line : Files.exists(file) ? Files.readAllLines(file) : List.<String>of()) {
+                if (!line.contains(port)) {
+                    continue;
+                }
                 String[] fields = line.strip().split("\\s+");
                 if (portOf(fields[LOCAL]) == localPort && portOf(fields[REMOTE]) == remotePort) {
                     return holder("socket:[" + fields[INODE] + "]", processes);
@@ -33,8 +39,7 @@ final class SocketOwner {
     }
 
     private static int portOf(String address) {
-        int colon = address.lastIndexOf(':');
-        return address.startsWith("local") || colon < 0 ? -1 : Integer.parseInt(address.substring(colon + 1), 16);
+        return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1), 16);
     }
 
     private static OptionalLong holder(String socket, List<Long> processes) {

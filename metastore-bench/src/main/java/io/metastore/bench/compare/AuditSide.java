@@ -9,8 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.Optional;
 
 /** A server that writes an audit log, and tells how many lines of it were lost. */
 record AuditSide(String name, Contender contender) implements Side {
@@ -22,12 +21,13 @@ record AuditSide(String name, Contender contender) implements Side {
 
     /** Both count from the start of the server. */
     @Override
-    public Map<String, Object> remarks(ServerProcess server) {
+    public Optional<String> remark(ServerProcess server) {
         String metrics = metrics(server);
-        Map<String, Object> remarks = new LinkedHashMap<>();
-        remarks.put("audit_lines_lost", counter(metrics, "metastore_audit_lost_total"));
-        remarks.put("audit_lines_written", counter(metrics, "metastore_audit_written_total"));
-        return remarks;
+        return Optional.of("%s: %d lines written, %d lost"
+                .formatted(
+                        name,
+                        counter(metrics, "metastore_audit_written_total"),
+                        counter(metrics, "metastore_audit_lost_total")));
     }
 
     private static String metrics(ServerProcess server) {

@@ -107,6 +107,7 @@ public final class CompareCommand implements Callable<Integer> {
                                 options.leadSeconds,
                                 options.warmupSeconds,
                                 options.noFreeze ? "idle" : "stopped"));
+        facts.put("starts", options.starts);
         return facts;
     }
 

@@ -45,6 +45,12 @@ final class CompareOptions {
     @Option(names = "--alternations", defaultValue = "5", description = "pairs of windows a row (${DEFAULT-VALUE})")
     int alternations;
 
+    @Option(
+            names = "--starts",
+            defaultValue = "1",
+            description = "measure rows of windows so many times, each on new servers (${DEFAULT-VALUE})")
+    int starts;
+
     @Option(names = "--window-seconds", defaultValue = "4", description = "(${DEFAULT-VALUE})")
     double windowSeconds;
 
@@ -128,6 +134,11 @@ final class CompareOptions {
         return seconds(leadSeconds);
     }
 
+    /** Between waking a server and loading it. A small part of a window: what a server gets done then is not measured. */
+    Duration settle() {
+        return window().dividedBy(8);
+    }
+
     Duration warmup() {
         return seconds(warmupSeconds);
     }
@@ -135,6 +146,9 @@ final class CompareOptions {
     void check() {
         if (alternations < 1 || alternations > 1_000 || retries < 0 || retries > 1_000) {
             throw new IllegalArgumentException("alternations %d, retries %d".formatted(alternations, retries));
+        }
+        if (starts < 1 || starts > 100) {
+            throw new IllegalArgumentException("starts: " + starts);
         }
         if (quietWaitSeconds < 0 || quietWaitSeconds > 3_600) {
             throw new IllegalArgumentException("seconds to wait: " + quietWaitSeconds);

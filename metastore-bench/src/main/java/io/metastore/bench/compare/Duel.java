@@ -14,9 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -28,7 +26,6 @@ import java.util.function.Function;
 final class Duel implements AutoCloseable {
     private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
     private static final Duration COMPACT_LIMIT = Duration.ofMinutes(2);
-    private static final int SETTLE_MILLIS = 500;
 
     /** A side, its servers, and what their clients show. */
     private record Party(Side side, Cluster cluster, AuthTokens tokens) {}
@@ -82,8 +79,8 @@ final class Duel implements AutoCloseable {
         int most = options.alternations + options.retries;
         while (all.size() < most && quiet(all).size() < options.alternations) {
             awaitQuiet();
-            List<LoadResult> pair = eachInTurn(
-                    all.size(), spec.addressed(), (party, load) -> remarked(party, load(spec, party, load, plan)));
+            List<LoadResult> pair =
+                    eachInTurn(all.size(), spec.addressed(), (party, load) -> load(spec, party, load, plan));
             all.add(new Alternation(pair.get(0), pair.get(1)));
         }
         List<Alternation> quiet = quiet(all);
@@ -94,7 +91,7 @@ final class Duel implements AutoCloseable {
                         .limit(options.alternations)
                         .toList()
                 : quiet;
-        return new WindowRow(spec.id(), names(), kept, disturbed, spec.throughput(), spec.p99());
+        return new WindowRow(spec.id(), names(), List.of(kept), disturbed, spec.throughput(), spec.p99());
     }
 
     /** Waits until the machine is little used, or for as long as it may. */
@@ -118,10 +115,17 @@ final class Duel implements AutoCloseable {
         return spec.load().apply(loads.with(party.tokens.user()), plan);
     }
 
-    private static LoadResult remarked(Party party, LoadResult result) {
-        Map<String, Object> more = new LinkedHashMap<>(result.more());
-        party.cluster.members().forEach(server -> more.putAll(party.side.remarks(server)));
-        return result.with(more);
+    /**
+     * What the servers say of themselves. For when all is measured: a JVM that has answered over HTTP compiles its network code
+     * anew, and is no longer like the other.
+     */
+    List<String> remarks() {
+        List<String> remarks = new ArrayList<>();
+        for (Party party : parties) {
+            party.cluster.thaw();
+            party.cluster.members().forEach(server -> party.side.remark(server).ifPresent(remarks::add));
+        }
+        return remarks;
     }
 
     /** Something done on each side, with only the one awake that is under load; answered in the order of the sides. */
@@ -134,7 +138,7 @@ final class Duel implements AutoCloseable {
         List<T> results = new ArrayList<>();
         for (Party party : turned(parties, round)) {
             party.cluster.thaw();
-            Pause.millis(SETTLE_MILLIS);
+            Pause.millis(options.settle().toMillis());
             results.add(load.apply(party, loads(party.cluster, addressed)));
             freeze(party.cluster);
         }

@@ -13,7 +13,8 @@ import java.util.Map;
 /** What a comparison found, as markdown and as JSON. */
 final class Report {
     private final Map<String, Object> environment;
-    private final List<WindowRow> windows = new ArrayList<>();
+    private final Map<String, WindowRow> windows = new LinkedHashMap<>();
+    private final List<String> remarks = new ArrayList<>();
     private final List<MeasureRow> measures = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
 
@@ -21,14 +22,19 @@ final class Report {
         this.environment = environment;
     }
 
+    /** A row that is there already gets this as a further start of its servers. */
     void add(WindowRow row) {
-        windows.add(row);
+        windows.merge(row.id(), row, WindowRow::plus);
         Arena.progress(String.join(" | ", row.cells()));
     }
 
     void add(MeasureRow row) {
         measures.add(row);
         Arena.progress(String.join(" | ", row.cells()));
+    }
+
+    void remark(String text) {
+        remarks.add(text);
     }
 
     /** A row that could not be measured. */
@@ -47,15 +53,15 @@ final class Report {
                 out.append("- ").append(key).append(": ").append(value).append('\n'));
         if (!windows.isEmpty()) {
             out.append(
-                    "\nRatios are the second to the first, median of the alternations. ~: others used the machine meanwhile.\n");
+                    "\nRatios are the second to the first, median of the alternations, or of the starts where there are several. ~: others used the machine meanwhile.\n");
         }
         for (WindowRow.Names names :
-                windows.stream().map(WindowRow::names).distinct().toList()) {
+                windows.values().stream().map(WindowRow::names).distinct().toList()) {
             out.append('\n');
             table(
                     out,
                     WindowRow.columns(names),
-                    windows.stream()
+                    windows.values().stream()
                             .filter(row -> row.names().equals(names))
                             .map(WindowRow::cells)
                             .toList());
@@ -67,20 +73,26 @@ final class Report {
                     MeasureRow.COLUMNS,
                     measures.stream().map(MeasureRow::cells).toList());
         }
-        if (!failures.isEmpty()) {
-            out.append("\nNot measured:\n\n");
-            failures.forEach(failure -> out.append("- ").append(failure).append('\n'));
-        }
+        list(out, "Remarks", remarks);
+        list(out, "Not measured", failures);
         return out.toString();
     }
 
     void writeJson(Path file) throws IOException {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("environment", environment);
-        all.put("windows", windows.stream().map(WindowRow::toMap).toList());
+        all.put("windows", windows.values().stream().map(WindowRow::toMap).toList());
         all.put("measures", measures.stream().map(MeasureRow::toMap).toList());
+        all.put("remarks", remarks);
         all.put("failures", failures);
         Files.writeString(file, Json.write(all));
+    }
+
+    private static void list(StringBuilder out, String title, List<String> items) {
+        if (!items.isEmpty()) {
+            out.append('\n').append(title).append(":\n\n");
+            items.forEach(item -> out.append("- ").append(item).append('\n'));
+        }
     }
 
     private static void table(StringBuilder out, List<String> columns, List<List<String>> rows) {

@@ -4,7 +4,7 @@ import io.metastore.bench.arena.Contender;
 import io.metastore.bench.arena.ServerProcess;
 import io.metastore.bench.load.AuthTokens;
 import io.metastore.bench.load.Loads;
-import java.util.Map;
+import java.util.Optional;
 
 /** One of the two that are measured in turn: how its servers are started, and what is done to them then. */
 interface Side {
@@ -18,9 +18,9 @@ interface Side {
         return AuthTokens.NONE;
     }
 
-    /** What a server says of itself after a load. */
-    default Map<String, Object> remarks(ServerProcess server) {
-        return Map.of();
+    /** What a server says of itself after all loads. */
+    default Optional<String> remark(ServerProcess server) {
+        return Optional.empty();
     }
 
     /** A server as it is. */

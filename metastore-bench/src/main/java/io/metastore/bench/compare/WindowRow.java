@@ -13,11 +13,15 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One line of the table of throughput and latency, out of its alternations. */
+/**
+ * One line of the table of throughput and latency.
+ *
+ * @param starts its alternations, for each time that the servers were started
+ */
 record WindowRow(
         String id,
         Names names,
-        List<Alternation> alternations,
+        List<List<Alternation>> starts,
         boolean disturbed,
         @Nullable Goal throughputGoal,
         @Nullable Goal p99Goal) {
@@ -47,16 +51,41 @@ record WindowRow(
                 "remarks");
     }
 
+    /** With the same row as it came out on other servers. */
+    WindowRow plus(WindowRow more) {
+        List<List<Alternation>> all = new ArrayList<>(starts);
+        all.addAll(more.starts);
+        return new WindowRow(id, names, all, disturbed || more.disturbed, throughputGoal, p99Goal);
+    }
+
+    List<Alternation> alternations() {
+        return starts.stream().flatMap(List::stream).toList();
+    }
+
     Spread ratio() {
-        return Spread.of(alternations.stream().map(Alternation::throughputRatio).toList());
+        return ratioOf(LoadResult::perSecond);
     }
 
     Spread p99Ratio() {
-        return Spread.of(alternations.stream().map(Alternation::p99Ratio).toList());
+        return ratioOf(result -> result.latency().p99Micros());
     }
 
+    /** Of what an operation costs the server in CPU. */
     Spread cpuRatio() {
-        return Spread.of(alternations.stream().map(Alternation::cpuRatio).toList());
+        return ratioOf(LoadResult::serverMicrosPerOperation);
+    }
+
+    /**
+     * Over the alternations, or over the starts where there are several: no two JVMs compile a program alike, which no number of
+     * alternations evens out. A start counts by the means of its windows, so that what is rare and costs much is in it too.
+     */
+    private Spread ratioOf(ToDoubleFunction<LoadResult> figure) {
+        List<List<Alternation>> samples = starts.size() > 1
+                ? starts
+                : alternations().stream().map(List::of).toList();
+        return Spread.of(samples.stream()
+                .map(sample -> Alternation.ratio(sample, figure))
+                .toList());
     }
 
     boolean met() {
@@ -66,7 +95,7 @@ record WindowRow(
     }
 
     long errors() {
-        return alternations.stream()
+        return alternations().stream()
                 .mapToLong(a -> a.first().errors() + a.second().errors())
                 .sum();
     }
@@ -101,6 +130,7 @@ record WindowRow(
 
     /** What the loads told beside the usual, of the last alternation. */
     private String remarks() {
+        List<Alternation> alternations = alternations();
         if (alternations.isEmpty()) {
             return "";
         }
@@ -123,6 +153,7 @@ record WindowRow(
     Map<String, Object> toMap() {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("id", id);
+        map.put("starts", starts.size());
         map.put("ratio", ratio().median());
         map.put("ratio_min", ratio().least());
         map.put("ratio_max", ratio().most());
@@ -136,8 +167,10 @@ record WindowRow(
         map.put("goal", String.valueOf(throughputGoal));
         map.put("p99_goal", String.valueOf(p99Goal));
         map.put("met", met());
-        map.put(names.first, alternations.stream().map(a -> a.first().toMap()).toList());
-        map.put(names.second, alternations.stream().map(a -> a.second().toMap()).toList());
+        map.put(names.first, alternations().stream().map(a -> a.first().toMap()).toList());
+        map.put(
+                names.second,
+                alternations().stream().map(a -> a.second().toMap()).toList());
         return map;
     }
 
@@ -150,7 +183,7 @@ record WindowRow(
     }
 
     private double median(Function<Alternation, Double> of) {
-        return Spread.of(alternations.stream().map(of).toList()).median();
+        return Spread.of(alternations().stream().map(of).toList()).median();
     }
 
     private static double residentMebibytes(LoadResult result) {

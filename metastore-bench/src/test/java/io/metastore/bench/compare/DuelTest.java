@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -22,19 +24,19 @@ class DuelTest {
     @TempDir
     private Path dir;
 
-    /** Notes its name after each of its windows. */
+    /** Notes its name whenever it is asked for a remark. */
     private record Noting(String name, Contender contender, List<String> notes) implements Side {
         @Override
-        public Map<String, Object> remarks(ServerProcess server) {
+        public Optional<String> remark(ServerProcess server) {
             notes.add(name);
-            return Map.of("side", name);
+            return Optional.of("of " + name);
         }
     }
 
     @Test
     @Tag("slow")
     @Timeout(180)
-    void whoComesFirstTakesTurns() throws IOException {
+    void whoComesFirstTakesTurnsAndNobodyIsAskedInBetween() throws IOException {
         CompareOptions options = CommandLine.populateCommand(
                 new CompareOptions(),
                 "--alternations=3",
@@ -48,16 +50,25 @@ class DuelTest {
         List<String> notes = new ArrayList<>();
         List<Side> sides = List.of(new Noting("one", fake, notes), new Noting("other", fake, notes));
 
-        WindowRow row;
+        AtomicInteger loads = new AtomicInteger();
+        WindowSpec numbered = new WindowSpec(
+                "get",
+                "get",
+                4,
+                WindowSpec.Addressed.LEADER,
+                (load, plan) -> load.get(plan).with(Map.of("load", loads.incrementAndGet())),
+                null,
+                null);
+
         try (Arena arena = new Arena(options.arena(), List.of(fake));
                 Duel duel = new Duel(arena, options, sides, 1, new KeySpace("bench/key/", 1_000), 16)) {
-            row = duel.measure(WindowSpec.putAndGet("twice", null).get(1));
-        }
+            List<Alternation> pairs = duel.measure(numbered).alternations();
 
-        assertThat(notes).containsExactly("one", "other", "other", "one", "one", "other");
-        assertThat(row.alternations()).hasSize(3).allSatisfy(pair -> {
-            assertThat(pair.first().more()).containsEntry("side", "one");
-            assertThat(pair.second().more()).containsEntry("side", "other");
-        });
+            // The first two loads warm up.
+            assertThat(pairs).map(pair -> pair.first().more().get("load")).containsExactlyInAnyOrder(3, 6, 7);
+            assertThat(pairs).map(pair -> pair.second().more().get("load")).containsExactlyInAnyOrder(4, 5, 8);
+            assertThat(notes).isEmpty();
+            assertThat(duel.remarks()).containsExactly("of one", "of other");
+        }
     }
 }

@@ -38,7 +38,7 @@ class WindowRowTest {
     }
 
     private static WindowRow row(Goal throughput, Goal p99, Alternation... alternations) {
-        return new WindowRow("put-50", NAMES, List.of(alternations), false, throughput, p99);
+        return new WindowRow("put-50", NAMES, List.of(List.of(alternations)), false, throughput, p99);
     }
 
     @Test
@@ -72,6 +72,18 @@ class WindowRowTest {
     }
 
     @Test
+    void severalStartsCountEachByAllItsWindows() {
+        Alternation even = new Alternation(result(100, 10, 0, 0), result(100, 10, 0, 0));
+        Alternation stalled = new Alternation(result(100, 10, 0, 0), result(40, 10, 0, 0));
+        Report report = new Report(Map.of());
+
+        report.add(row(Goal.atLeast(0.97), null, even, even, stalled));
+        report.add(row(Goal.atLeast(0.97), null, even, even, even));
+
+        assertThat(report.toMarkdown()).containsOnlyOnce("put-50").contains("| 0.90 (0.80..1.00) |", "| no |");
+    }
+
+    @Test
     void aGoalIsMissedByThroughputLatencyOrErrors() {
         Alternation twice = new Alternation(result(100, 10, 0, 0), result(200, 5, 0, 0));
         assertThat(row(Goal.atLeast(2), Goal.atMost(0.5), twice).met()).isTrue();
@@ -89,7 +101,7 @@ class WindowRowTest {
         Report report = new Report(Map.of());
         report.add(row(null, null, one));
         report.add(new WindowRow(
-                "audit-put", new WindowRow.Names("ours", "ours with audit"), List.of(one), false, null, null));
+                "audit-put", new WindowRow.Names("ours", "ours with audit"), List.of(List.of(one)), false, null, null));
 
         assertThat(report.toMarkdown())
                 .contains("| row | etcd /s | ours /s |", "| row | ours /s | ours with audit /s |", "| lost - / 7 |");

@@ -24,10 +24,11 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
             ReferenceCountUtil.release(message);
             return;
         }
+        giveBack(); // a frame that is whole now is counted by its call
         super.channelRead(context, message);
         // Not the bytes in it: for one byte of the next frame all the room of a long one is kept.
         int held = internalBuffer().capacity();
-        if (memory.change(noted, held)) {
+        if (memory.change(0, held)) {
             noted = held;
         } else {
             ended = true;
@@ -37,6 +38,10 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext context) {
+        giveBack();
+    }
+
+    private void giveBack() {
         memory.change(noted, 0);
         noted = 0;
     }

@@ -84,17 +84,20 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Answe
             }
             pipeline.addLast(this);
             begin(pipeline.context(this), route, headers);
-            pipeline.replace(
-                    WebSocketFrameDecoder.class,
-                    "frames",
-                    new BoundedFrameDecoder(parts.maxBodyBytes(), parts.bodies(), this::refuseFrame));
         });
+        // Not only when the answer has left: a client can keep it from that, and send all the same.
+        if (pipeline.get(WebSocketFrameDecoder.class) != null) {
+            var frames = new BoundedFrameDecoder(parts.maxBodyBytes(), parts.bodies(), () -> refuseFrame(pipeline));
+            pipeline.replace(WebSocketFrameDecoder.class, "frames", frames);
+        }
     }
 
-    private void refuseFrame() {
-        gone();
-        GatewayCall.refuse(EtcdError.TOO_MANY_REQUESTS.status(), this, buffer(128));
-        context().close(); // now: who does not read the refusal would keep the memory
+    private void refuseFrame(ChannelPipeline pipeline) {
+        if (call != null) {
+            call.cancel();
+            GatewayCall.refuse(EtcdError.TOO_MANY_REQUESTS.status(), this, buffer(128));
+        }
+        pipeline.close(); // now: who does not read the refusal would keep the memory
     }
 
     /** Without any of these Netty would throw. */

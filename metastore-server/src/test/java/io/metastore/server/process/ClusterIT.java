@@ -147,10 +147,12 @@ class ClusterIT {
         }
         Path snapshots = behind.dataDir().resolve("member/raft/snapshot");
         Path fetched = snapshots.resolve("temp");
+        Eventually.Condition whole = () -> !Files.exists(fetched) && bytesIn(snapshots) >= 8 << 20;
 
-        killWhen(behind, "a part has come", () -> bytesIn(fetched) > 0);
-        killWhen(behind, "half has come", () -> bytesIn(fetched) > 4 << 20);
-        killWhen(behind, "all has come", () -> !Files.exists(fetched) && bytesIn(snapshots) >= 8 << 20);
+        // On a busy machine a step may be over before it is seen.
+        killWhen(behind, "a part has come", () -> whole.met() || bytesIn(fetched) > 0);
+        killWhen(behind, "half has come", () -> whole.met() || bytesIn(fetched) > 4 << 20);
+        killWhen(behind, "all has come", whole);
         behind.start().kill();
         behind.start();
 

@@ -82,6 +82,7 @@ public final class ClientTls {
         // Not counted by reference: a connection may hold on to a context that is replaced.
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+                .keyStoreType(ServerTls.KEY_STORE)
                 .applicationProtocolConfig(PROTOCOLS)
                 .trustManager(MemberTrustManager.of(config, files.trustedCa()));
         ServerTls.limit(builder, config);

@@ -43,6 +43,12 @@ public final class ServerTls {
             "h2",
             "http/1.1");
 
+    /**
+     * netty hands a key over in a store that is in memory only, and has no password. The JDK's usual one, PKCS #12, would hash that
+     * ten thousand times to put the key in, and again to take it out: most of what a context costs.
+     */
+    static final String KEY_STORE = "JKS";
+
     private final TlsConfig config;
     private final Executor lookups;
     private final ClientCertificates clients;
@@ -119,6 +125,7 @@ public final class ServerTls {
         // Not counted by reference: nobody could tell when the last connection has done with one that was replaced.
         SslContextBuilder builder = SslContextBuilder.forServer(key, chain)
                 .sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+                .keyStoreType(KEY_STORE)
                 .applicationProtocolConfig(PROTOCOLS);
         limit(builder, config);
         if (config.requiresClientCertificate()) {

@@ -280,6 +280,38 @@
               </target>
             </configuration>
           </execution>
+          <!--
+            The JVM learns nothing of a jar that is signed, and checks the signature at each start: a second of auto-tls. Bouncy
+            Castle needs one only to be a provider of ciphers, which here it is not.
+          -->
+          <execution>
+            <id>unsigned</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <macrodef name="unsign">
+                  <attribute name="part"/>
+                  <sequential>
+                    <local name="library"/>
+                    <property name="library" value="${dist.directory}/lib/@{part}-jdk18on-${bouncycastle.version}.jar"/>
+                    <jar destfile="${library}.new">
+                      <manifest>
+                        <attribute name="Multi-Release" value="true"/>
+                      </manifest>
+                      <zipfileset src="${library}" excludes="META-INF/*.SF,META-INF/*.RSA"/>
+                    </jar>
+                    <move file="${library}.new" tofile="${library}"/>
+                  </sequential>
+                </macrodef>
+                <unsign part="bcpkix"/>
+                <unsign part="bcprov"/>
+                <unsign part="bcutil"/>
+              </target>
+            </configuration>
+          </execution>
           <!-- Halves the time of every start that follows, those of the integration tests too. What cannot be trained still runs. -->
           <execution>
             <id>training</id>

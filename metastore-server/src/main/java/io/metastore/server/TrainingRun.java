@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * {@code metastore train}: some seconds of a member alone, of the same started again, and of three together, under a load of
- * their own, from which the JVM learns which classes are needed and which methods are hot. The launcher has it keep that in a
- * file beside the program, and starts with it from then on.
+ * their own, and a start of two that speak TLS. From that the JVM learns which classes are needed and which methods are hot. The
+ * launcher has it keep that in a file beside the program, and starts with it from then on.
  */
 final class TrainingRun {
     /** The first argument. */
@@ -49,12 +49,13 @@ final class TrainingRun {
             long succeeded;
             Path directory = Files.createTempDirectory("metastore-train");
             try {
-                // These members do without; others should not begin cold.
+                // The authorities of the system: no member here looks at them.
                 var unused = ClientTls.load(TlsConfig.NONE).context();
                 TrainingRun training = new TrainingRun(directory);
                 succeeded = training.load(1, SECONDS_ALONE);
                 succeeded += training.load(1, SECONDS_AGAIN); // on what it has written
                 succeeded += training.load(3, SECONDS_TOGETHER);
+                training.startWithTls();
             } finally {
                 delete(directory);
             }
@@ -78,10 +79,7 @@ final class TrainingRun {
         ExecutorService threads = Executors.newFixedThreadPool(size);
         List<MetaStoreServer> members = new ArrayList<>();
         try {
-            // Each waits for the others before it serves.
-            for (Future<MetaStoreServer> started : threads.invokeAll(members(size))) {
-                members.add(started.get());
-            }
+            start(members(size, "http"), members);
             List<Future<Long>> loads = new ArrayList<>();
             for (MetaStoreServer member : members) {
                 loads.add(threads.submit(() -> load(member, seconds)));
@@ -93,6 +91,29 @@ final class TrainingRun {
             return succeeded;
         } finally {
             members.forEach(MetaStoreServer::close);
+            threads.shutdownNow();
+        }
+    }
+
+    /** Without a load: what is hot would else be learnt of TLS too, which most members do without. */
+    private void startWithTls() throws IOException, ExecutionException, InterruptedException {
+        List<MetaStoreServer> members = new ArrayList<>();
+        try {
+            start(members(2, "https"), members);
+        } finally {
+            members.forEach(MetaStoreServer::close);
+        }
+    }
+
+    /** All at once, as each waits for the others before it serves. */
+    private static void start(List<Callable<MetaStoreServer>> starts, List<MetaStoreServer> started)
+            throws ExecutionException, InterruptedException {
+        ExecutorService threads = Executors.newFixedThreadPool(starts.size());
+        try {
+            for (Future<MetaStoreServer> member : threads.invokeAll(starts)) {
+                started.add(member.get());
+            }
+        } finally {
             threads.shutdownNow();
         }
     }
@@ -130,9 +151,10 @@ final class TrainingRun {
         }
     }
 
-    private List<Callable<MetaStoreServer>> members(int size) throws IOException {
+    /** @param scheme of the URLs between them */
+    private List<Callable<MetaStoreServer>> members(int size, String scheme) throws IOException {
         Map<String, String> peerUrls = new LinkedHashMap<>();
-        for (String url : freeUrls(size)) {
+        for (String url : freeUrls(size, scheme)) {
             peerUrls.put(size + "-" + (peerUrls.size() + 1), url);
         }
         String all = peerUrls.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
@@ -143,20 +165,21 @@ final class TrainingRun {
                 .option(Flag.LISTEN_PEER_URLS, url)
                 .option(Flag.INITIAL_ADVERTISE_PEER_URLS, url)
                 .option(Flag.INITIAL_CLUSTER, all)
+                .option(Flag.PEER_AUTO_TLS, Boolean.toString(scheme.equals("https")))
                 .build()
                 .start()));
         return members;
     }
 
     /** Members must know each other's ports before any of them listens. */
-    private static List<String> freeUrls(int count) throws IOException {
+    private static List<String> freeUrls(int count, String scheme) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < count; i++) {
                 sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
             }
             return sockets.stream()
-                    .map(socket -> "http://127.0.0.1:" + socket.getLocalPort())
+                    .map(socket -> scheme + "://127.0.0.1:" + socket.getLocalPort())
                     .toList();
         } finally {
             for (ServerSocket socket : sockets) {

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 class TrainingIT {
 
+    private static final String FROM_FILE = "shared objects file";
+
     @TempDir
     Path directory;
 
@@ -47,6 +49,12 @@ class TrainingIT {
                 .hasSizeGreaterThan(500)
                 // What a process needs before its member starts is learnt too.
                 .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "));
+        assertThat(classesOfStartWithTls(home))
+                .filteredOn(line ->
+                        line.contains(" org.bouncycastle.") || line.contains(" io.metastore.server.tls.ServerTls "))
+                .as("what makes and shows a certificate")
+                .hasSizeGreaterThan(10)
+                .allMatch(line -> line.contains(FROM_FILE));
         try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
             Path jar = jars.filter(file -> file.toString().endsWith(".jar"))
                     .findFirst()
@@ -68,10 +76,20 @@ class TrainingIT {
             List<String> ours =
                     lines.filter(line -> line.contains(" io.metastore.")).toList();
             assertThat(ours).isNotEmpty();
-            return ours.stream()
-                    .filter(line -> line.contains("shared objects file"))
-                    .toList();
+            return ours.stream().filter(line -> line.contains(FROM_FILE)).toList();
         }
+    }
+
+    private List<String> classesOfStartWithTls(Path home) throws IOException {
+        Path classes = directory.resolve("tls.classes");
+        Program program = Program.of("metastore", home.resolve("bin/etcd"))
+                .withFlags("--auto-tls")
+                .withEnvironment("METASTORE_JAVA_OPTS", "-Xlog:class+load:file=" + classes);
+        try (ProcessMember member =
+                new ProcessMember(program, directory.resolve("tls")).secured().start()) {
+            member.stop();
+        }
+        return Files.readAllLines(classes);
     }
 
     private static void copy(Path from, Path to) throws IOException {

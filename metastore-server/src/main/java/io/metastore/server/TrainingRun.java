@@ -110,8 +110,16 @@ final class TrainingRun {
             throws ExecutionException, InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(starts.size());
         try {
+            ExecutionException failed = null;
             for (Future<MetaStoreServer> member : threads.invokeAll(starts)) {
-                started.add(member.get());
+                try {
+                    started.add(member.get());
+                } catch (ExecutionException failure) {
+                    failed = failure; // the others are to be closed all the same
+                }
+            }
+            if (failed != null) {
+                throw failed;
             }
         } finally {
             threads.shutdownNow();

@@ -169,6 +169,9 @@ class AbuseIT {
                 say(resets);
             }
         });
+        abuses.put("25,000 resets on one connection, which is closed", () -> {
+            awaitClosed(say(HostileBytes.resets(25_000)));
+        });
         abuses.put("50 requests that grow to 16 MiB when unpacked", () -> calls(50, this::bomb));
         abuses.put("200 values of 1.5 MB", () -> calls(200, this::largePut));
         abuses.put("200 transactions of 128 ranges", () -> {

@@ -86,7 +86,11 @@ public final class TokenOptions {
                 .orElseThrow(() ->
                         new InvalidOptionsException(EtcdError.INVALID_AUTH_OPTIONS, "sign-method=" + method, null));
         Duration ttl = ttl(options.getOrDefault("ttl", ""));
-        byte[] privatePem = file(options.getOrDefault("priv-key", ""));
+        String privateFile = options.getOrDefault("priv-key", "");
+        byte[] privatePem = file(privateFile);
+        if (!privateFile.isEmpty()) {
+            SecretFiles.warnIfShared(Path.of(privateFile));
+        }
         byte[] publicPem = file(options.getOrDefault("pub-key", ""));
         try {
             return algorithm.kind() == JwtAlgorithm.Kind.HMAC

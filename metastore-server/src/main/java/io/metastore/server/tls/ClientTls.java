@@ -1,11 +1,10 @@
 package io.metastore.server.tls;
 
 import io.metastore.server.auth.PemKeys;
+import io.metastore.server.auth.SecretFiles;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
-import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.GeneralSecurityException;
@@ -43,6 +42,9 @@ public final class ClientTls {
      */
     public static ClientTls load(TlsConfig config) throws IOException {
         ClientTls tls = new ClientTls(config);
+        if (config.client() != null) {
+            SecretFiles.warnIfShared(config.client().key());
+        }
         if (config.hasServerCertificate() || config.client() != null || config.trustedCa() != null) {
             tls.context = read(config);
         }
@@ -79,17 +81,13 @@ public final class ClientTls {
     }
 
     private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
-        // Not counted by reference: a connection may hold on to a context that is replaced.
         SslContextBuilder builder = SslContextBuilder.forClient()
-                .sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
-                .keyStoreType(ServerTls.KEY_STORE)
                 .applicationProtocolConfig(PROTOCOLS)
                 .trustManager(MemberTrustManager.of(config, files.trustedCa()));
-        ServerTls.limit(builder, config);
         if (files.certificate().length > 0) {
             X509Certificate[] chain = ReloadedContext.certificates(files.certificate());
             builder.keyManager(PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
         }
-        return builder.build();
+        return Contexts.build(builder, config, files);
     }
 }

@@ -1,15 +1,13 @@
 package io.metastore.server.tls;
 
 import io.metastore.server.auth.PemKeys;
+import io.metastore.server.auth.SecretFiles;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -17,8 +15,6 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -43,12 +39,6 @@ public final class ServerTls {
             "h2",
             "http/1.1");
 
-    /**
-     * netty hands a key over in a store that is in memory only, and has no password. The JDK's usual one, PKCS #12, would hash that
-     * ten thousand times to put the key in, and again to take it out: most of what a context costs.
-     */
-    static final String KEY_STORE = "JKS";
-
     private final TlsConfig config;
     private final Executor lookups;
     private final ClientCertificates clients;
@@ -68,7 +58,9 @@ public final class ServerTls {
      * @throws IOException if they make no TLS server, with a message for the operator
      */
     public static ServerTls load(TlsConfig config, Executor lookups) throws IOException {
-        ServerTls tls = new ServerTls(config, certificateOf(config), lookups);
+        CertificateFiles shown = certificateOf(config);
+        SecretFiles.warnIfShared(shown.key());
+        ServerTls tls = new ServerTls(config, shown, lookups);
         tls.clients.readRevoked();
         return tls;
     }
@@ -122,28 +114,13 @@ public final class ServerTls {
     private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
         X509Certificate[] chain = ReloadedContext.certificates(files.certificate());
         PrivateKey key = PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey());
-        // Not counted by reference: nobody could tell when the last connection has done with one that was replaced.
-        SslContextBuilder builder = SslContextBuilder.forServer(key, chain)
-                .sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
-                .keyStoreType(KEY_STORE)
-                .applicationProtocolConfig(PROTOCOLS);
-        limit(builder, config);
+        SslContextBuilder builder = SslContextBuilder.forServer(key, chain).applicationProtocolConfig(PROTOCOLS);
         if (config.requiresClientCertificate()) {
             builder.clientAuth(ClientAuth.REQUIRE);
             if (config.trustedCa() != null) {
                 builder.trustManager(ReloadedContext.certificates(files.trustedCa()));
             }
         }
-        return builder.build();
-    }
-
-    /** To the versions and suites that are asked for. */
-    static void limit(SslContextBuilder builder, TlsConfig config) {
-        builder.protocols(config.versions());
-        if (!config.cipherSuites().isEmpty()) {
-            List<String> suites = new ArrayList<>(config.cipherSuites());
-            suites.addAll(CipherSuites.TLS_1_3);
-            builder.ciphers(suites, SupportedCipherSuiteFilter.INSTANCE);
-        }
+        return Contexts.build(builder, config, files);
     }
 }

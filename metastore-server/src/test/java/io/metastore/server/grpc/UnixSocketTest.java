@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
@@ -12,6 +13,7 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
+import io.metastore.server.tls.TestCa;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -56,7 +58,7 @@ class UnixSocketTest {
         try (EmbeddedMember member = start(Map.of())) {
             assertThat(member.server().clientEndpoints()).containsExactly("unix://" + socket);
             ByteString key = ByteString.copyFromUtf8("a");
-            ManagedChannel channel = client();
+            ManagedChannel channel = clientAtFile().usePlaintext().build();
             try {
                 KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
                 kv.put(PutRequest.newBuilder().setKey(key).setValue(key).build());
@@ -86,6 +88,33 @@ class UnixSocketTest {
         }
         assertThat(metrics).doesNotExist();
         assertThat(http).doesNotExist();
+    }
+
+    @Test
+    void tlsIsServedAtAFile() throws Exception {
+        TestCa ca = new TestCa(directory, "ca");
+        TestCa.Issued shown = ca.issue("server");
+        try (EmbeddedMember member = start(Map.of(
+                Flag.LISTEN_CLIENT_URLS, "unixs://" + socket,
+                Flag.CERT_FILE, shown.certificate().toString(),
+                Flag.KEY_FILE, shown.key().toString()))) {
+            assertThat(member.server().clientEndpoints()).hasSize(1);
+            ManagedChannel channel = clientAtFile()
+                    .overrideAuthority("localhost")
+                    .sslContext(GrpcSslContexts.forClient()
+                            .trustManager(ca.certificate().toFile())
+                            .build())
+                    .build();
+            try {
+                PutRequest put = PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("a"))
+                        .build();
+                assertThat(KVGrpc.newBlockingStub(channel).put(put).getHeader().getRevision())
+                        .isEqualTo(2);
+            } finally {
+                channel.shutdownNow();
+            }
+        }
     }
 
     @Test
@@ -120,12 +149,10 @@ class UnixSocketTest {
         return EmbeddedMember.start(directory.resolve("data"), StorageEngine.MEMORY, options);
     }
 
-    private ManagedChannel client() {
+    private NettyChannelBuilder clientAtFile() {
         return NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket))
                 .channelFactory(NioDomainSocketChannel::new)
-                .eventLoopGroup(loop)
-                .usePlaintext()
-                .build();
+                .eventLoopGroup(loop);
     }
 
     private String get(String path) throws Exception {

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members on loopback that know each other by certificates, without raft. */
 @Timeout(60)
@@ -167,6 +169,17 @@ class PeerTlsTest {
         assertHeard(12, first, mutual(ca.issue("m2")));
         assertNotHeard(13, first, mutual(new TestCa(directory, "others").issue("m2")));
         assertNotHeard(14, first, new Told(null).config());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"RSA", "Ed25519"})
+    void keysOfOtherKindsServeAsWell(String algorithm) throws Exception {
+        TestCa intermediate = ca.intermediate("intermediate", algorithm);
+        TlsConfig mine = mutual(intermediate.issue("m1"));
+        URI first = member(11, mine, mine);
+
+        assertHeard(12, first, mutual(intermediate.issue("m2")));
+        assertNotHeard(13, first, mutual(new TestCa(directory, "others", algorithm).issue("m2")));
     }
 
     @Test

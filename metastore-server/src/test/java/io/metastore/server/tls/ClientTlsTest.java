@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -23,6 +26,7 @@ import io.metastore.api.rpc.LockResponse;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.auth.SecretFiles;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
@@ -51,6 +55,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,6 +72,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** One port with TLS, asked by gRPC and HTTP clients with all kinds of certificates. */
 @Timeout(60)
@@ -325,6 +333,59 @@ class ClientTlsTest {
         assertThat(get(jdk(ca, ca.issue("probe")), HttpClient.Version.HTTP_2, "/health")
                         .statusCode())
                 .isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"RSA, RSA", "EC, RSA", "RSA, EC", "Ed25519, Ed25519", "EC, Ed25519", "Ed25519, RSA"})
+    void keysOfEachKindServeBelowAnIntermediateAuthority(String ofRoot, String below) throws Exception {
+        ca = new TestCa(directory, "root", ofRoot);
+        TestCa intermediate = ca.intermediate("intermediate", below);
+        install(intermediate.issue("server"));
+        startMutual(Map.of());
+
+        for (Issued shown : List.of(intermediate.issue("far"), ca.issue("near"))) {
+            assertThat(get(jdk(ca, shown), HttpClient.Version.HTTP_2, "/health").statusCode())
+                    .isEqualTo(200);
+        }
+        Issued stranger = new TestCa(directory, "stranger", below).issue("someone");
+        assertThatThrownBy(() -> get(jdk(ca, stranger), HttpClient.Version.HTTP_2, "/health"))
+                .isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void metricsAreServedWithTls() throws Exception {
+        String url = "https://127.0.0.1:" + FreePorts.next();
+        startMutual(Map.of(Flag.LISTEN_METRICS_URLS, url));
+        HttpRequest metrics =
+                HttpRequest.newBuilder(URI.create(url + "/metrics")).build();
+
+        HttpClient known =
+                HttpClient.newBuilder().sslContext(jdk(ca, ca.issue("scraper"))).build();
+        assertThat(known.send(metrics, HttpResponse.BodyHandlers.ofString()).body())
+                .contains("etcd_server_version");
+        HttpClient unknown = HttpClient.newBuilder().sslContext(jdk(ca, null)).build();
+        assertThatThrownBy(() -> unknown.send(metrics, HttpResponse.BodyHandlers.ofString()))
+                .isInstanceOf(IOException.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
+    void aKeyThatOthersMayReadIsWarnedOfAndUsed(String mode, int warnings) throws Exception {
+        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
+        Logger logger = (Logger) LoggerFactory.getLogger(SecretFiles.class);
+        ListAppender<ILoggingEvent> told = new ListAppender<>();
+        told.start();
+        logger.addAppender(told);
+        try {
+            start(Map.of());
+        } finally {
+            logger.detachAppender(told);
+        }
+
+        assertThat(told.list)
+                .filteredOn(line -> line.getFormattedMessage().endsWith("file=%s mode=%s".formatted(key, mode)))
+                .hasSize(warnings);
+        assertThat(put(ca, null)).isEqualTo(Status.Code.OK);
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.Map;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.CRLReason;
@@ -40,6 +42,10 @@ public final class TestCa {
 
     private final Path directory;
     private final String name;
+    private final String algorithm;
+    /** The authorities from this one up, without the root. */
+    private final String chain;
+
     private final KeyPair keys;
     private final Path certificate;
     private int serial = 1;
@@ -52,11 +58,30 @@ public final class TestCa {
     }
 
     public TestCa(Path directory, String name) {
+        this(directory, name, "EC");
+    }
+
+    /** @param algorithm of its own key and of those that it issues: EC, RSA or Ed25519 */
+    public TestCa(Path directory, String name, String algorithm) {
+        this(directory, name, algorithm, null);
+    }
+
+    private TestCa(Path directory, String name, String algorithm, @Nullable TestCa above) {
         this.directory = directory;
         this.name = "CN=" + name;
+        this.algorithm = algorithm;
         this.keys = newKeys();
         this.certificate = directory.resolve(name + ".pem");
-        write(certificate, "CERTIFICATE", sign(this.name, keys, Instant.now().plus(LONG), BigInteger.ONE, null));
+        TestCa signer = above == null ? this : above;
+        String own =
+                pem("CERTIFICATE", signer.sign(this.name, keys, Instant.now().plus(LONG), BigInteger.ONE, null));
+        this.chain = above == null ? "" : own + above.chain;
+        write(certificate, own);
+    }
+
+    /** An authority below this one. What it issues has its certificate behind the own. */
+    public TestCa intermediate(String itsName, String itsAlgorithm) {
+        return new TestCa(directory, itsName, itsAlgorithm, this);
     }
 
     public Path certificate() {
@@ -82,8 +107,8 @@ public final class TestCa {
         BigInteger number = BigInteger.valueOf(++serial);
         Path file = directory.resolve("%s-%s-%d.pem".formatted(name.substring(3), commonName, serial));
         Path key = directory.resolve(file.getFileName() + ".key");
-        write(file, "CERTIFICATE", sign("CN=" + commonName, pair, end, number, names));
-        write(key, "PRIVATE KEY", pair.getPrivate().getEncoded());
+        write(file, pem("CERTIFICATE", sign("CN=" + commonName, pair, end, number, names)) + chain);
+        write(key, pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
         return new Issued(file, key, number);
     }
 
@@ -103,7 +128,13 @@ public final class TestCa {
 
     private ContentSigner signer() {
         try {
-            return new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate());
+            String signature =
+                    switch (algorithm) {
+                        case "EC" -> "SHA256withECDSA";
+                        case "RSA" -> "SHA256withRSA";
+                        default -> algorithm;
+                    };
+            return new JcaContentSignerBuilder(signature).build(keys.getPrivate());
         } catch (OperatorCreationException e) {
             throw new AssertionError(e);
         }
@@ -133,23 +164,25 @@ public final class TestCa {
         }
     }
 
-    private static KeyPair newKeys() {
+    private KeyPair newKeys() {
         try {
-            KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-            generator.initialize(256);
+            KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+            generator.initialize(Map.of("EC", 256, "RSA", 2048, "Ed25519", 255).get(algorithm));
             return generator.generateKeyPair();
         } catch (GeneralSecurityException e) {
             throw new AssertionError(e);
         }
     }
 
-    private static void write(Path file, String label, byte[] der) {
+    private static String pem(String label, byte[] der) {
         String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+        return "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, body, label);
+    }
+
+    private static void write(Path file, String pem) {
         try {
-            Files.writeString(
-                    file,
-                    "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, body, label),
-                    StandardCharsets.US_ASCII);
+            Files.writeString(file, pem, StandardCharsets.US_ASCII);
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,0 +1,30 @@
+package io.metastore.server.auth;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Files of the operator's that hold a private key. */
+public final class SecretFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(SecretFiles.class);
+
+    private SecretFiles() {}
+
+    /** Logs a warning if others than its owner may read it. It is not refused: etcd takes it, and containers are often given such. */
+    public static void warnIfShared(Path file) {
+        Set<PosixFilePermission> mode;
+        try {
+            mode = Files.getPosixFilePermissions(file);
+        } catch (IOException | UnsupportedOperationException unknown) {
+            return; // who reads it tells what is wrong
+        }
+        if (mode.contains(PosixFilePermission.GROUP_READ) || mode.contains(PosixFilePermission.OTHERS_READ)) {
+            LOG.warn("private key can be read by others file={} mode={}", file, PosixFilePermissions.toString(mode));
+        }
+    }
+}

@@ -32,6 +32,7 @@ public final class RaftNode implements AutoCloseable {
     static {
         JraftSettings.beforeFirstUse();
         JraftThreads.letIdleOnesEnd();
+        JraftSignal.leaveAlone();
     }
 
     private static final long CLOSE_SECONDS = 10;

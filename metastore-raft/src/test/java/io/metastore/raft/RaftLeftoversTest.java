@@ -10,11 +10,14 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import jdk.jfr.consumer.RecordingStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +54,24 @@ class RaftLeftoversTest {
                     .filter(target -> target.startsWith(dir))
                     .toList();
         }
+    }
+
+    /** It stops threads by a signal that jraft would take for itself. */
+    @Test
+    void theFlightRecorderGoesOnSampling() throws Exception {
+        new LocalGroup(dir, 1).startAll().close();
+        AtomicBoolean sampled = new AtomicBoolean();
+        try (RecordingStream recording = new RecordingStream()) {
+            recording.enable("jdk.ExecutionSample").withPeriod(Duration.ofMillis(10));
+            recording.onEvent("jdk.ExecutionSample", sample -> sampled.set(true));
+            recording.startAsync();
+
+            long end = System.nanoTime() + Duration.ofSeconds(20).toNanos();
+            while (!sampled.get() && System.nanoTime() - end < 0) {
+                Thread.onSpinWait(); // only a thread that runs is sampled
+            }
+        }
+        assertThat(sampled).isTrue();
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Writes records as lines of JSON. One thread at a time. */
 final class AuditLine {
@@ -14,16 +15,21 @@ final class AuditLine {
     /** By codes. */
     private static final byte[][] ENDS = ends();
 
+    /** Enough but for long names. */
+    private static final int HEAD_BYTES = 512;
+
     private final LineBuffer line;
     private final RequestDetail detail;
 
     private long cachedSecond = Long.MIN_VALUE;
     private String cachedBeginning = "";
 
-    /** What an event loop has taken in together has one time. */
-    private final LineBuffer cachedTime = new LineBuffer(64);
+    /** Most lines begin as the one before: what an event loop takes in together has one time, and much of it one client and method. */
+    private final LineBuffer cachedHead = new LineBuffer(HEAD_BYTES);
 
-    private long microsOfTime = Long.MIN_VALUE;
+    private long microsOfHead;
+    private byte @Nullable [] whoOfHead;
+    private String methodOfHead = "";
 
     /** Most reads end as the one before: at the same revision, and answered together with it. */
     private final LineBuffer cachedEnd = new LineBuffer(128);
@@ -52,9 +58,7 @@ final class AuditLine {
      * @param tookMicros until it was answered
      */
     void write(AuditRecord record, long startMicros, long tookMicros) {
-        time(startMicros);
-        line.raw(record.origin.who(record.user));
-        line.raw(record.method).raw('"');
+        head(startMicros, record.origin.who(record.user), record.method);
         if (!record.event.isEmpty()) {
             line.raw(",\"event\":\"").raw(record.event).raw('"');
             if (record.event.equals("create") || record.event.equals("cancel")) {
@@ -73,6 +77,18 @@ final class AuditLine {
         end(record.revision, tookMicros, record.code);
     }
 
+    private void head(long micros, byte[] who, String method) {
+        if (micros != microsOfHead || who != whoOfHead || !method.equals(methodOfHead)) {
+            cachedHead.truncate(0);
+            cachedHead.shrinkTo(HEAD_BYTES);
+            time(cachedHead, micros).raw(who).raw(method).raw('"');
+            microsOfHead = micros;
+            whoOfHead = who;
+            methodOfHead = method;
+        }
+        line.raw(cachedHead);
+    }
+
     private void end(long revision, long tookMicros, int code) {
         if (revision != revisionOfEnd || tookMicros != tookMicrosOfEnd || code != codeOfEnd) {
             cachedEnd.truncate(0);
@@ -87,25 +103,17 @@ final class AuditLine {
 
     /** Adds a line about lines that are missing before it. */
     void lost(long lines, long nowMicros) {
-        time(nowMicros);
-        line.raw(",\"lost\":").number(lines).raw("}\n");
+        time(line, nowMicros).raw(",\"lost\":").number(lines).raw("}\n");
     }
 
-    private void time(long micros) {
-        if (micros != microsOfTime) {
-            long second = Math.floorDiv(micros, 1_000_000L);
-            if (second != cachedSecond) {
-                cachedSecond = second;
-                cachedBeginning =
-                        UP_TO_SECOND.format(Instant.ofEpochSecond(second).atOffset(ZoneOffset.UTC));
-            }
-            cachedTime.truncate(0);
-            cachedTime
-                    .raw(cachedBeginning)
-                    .digits(Math.floorMod(micros, 1_000_000L), 6)
-                    .raw("Z\"");
-            microsOfTime = micros;
+    private LineBuffer time(LineBuffer into, long micros) {
+        long second = Math.floorDiv(micros, 1_000_000L);
+        if (second != cachedSecond) {
+            cachedSecond = second;
+            cachedBeginning = UP_TO_SECOND.format(Instant.ofEpochSecond(second).atOffset(ZoneOffset.UTC));
         }
-        line.raw(cachedTime);
+        return into.raw(cachedBeginning)
+                .digits(Math.floorMod(micros, 1_000_000L), 6)
+                .raw("Z\"");
     }
 }

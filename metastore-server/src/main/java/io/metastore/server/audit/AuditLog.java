@@ -45,8 +45,11 @@ public final class AuditLog implements AutoCloseable {
      */
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
 
-    /** A MiB, which costs a processor a quarter of what it does in single pages. */
-    private static final int PAGES_TOGETHER = 16;
+    /**
+     * 4 MiB: all that comes between two looks at full load, so that no small rest is left. Single pages cost a processor four times as
+     * much.
+     */
+    private static final int PAGES_TOGETHER = 64;
 
     private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long CLOSE_MILLIS = 2_000;

@@ -20,7 +20,7 @@ public final class LargeWrites extends OutputStream {
     /** That of nearly all file systems; those with larger ones refuse it. */
     private static final int BLOCK_BYTES = 4 << 10;
 
-    private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_BYTES = 4 << 20;
     /** With less there is little to gain: each write past the cache has a price of its own. */
     private static final int LEAST_BYTES = 256 << 10;
 

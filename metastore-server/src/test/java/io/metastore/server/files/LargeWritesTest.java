@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class LargeWritesTest {
     private static final int BLOCK = 4 << 10;
-    private static final int MIB = 1 << 20;
+    private static final int BUFFER = 4 << 20;
     private static final int MUCH = 300_000;
 
     @TempDir
@@ -67,7 +67,16 @@ class LargeWritesTest {
     @Test
     void whatWasWrittenIsThereAfterAFlush() throws Exception {
         List<Integer> lengths = List.of(
-                1, BLOCK - 1, BLOCK, BLOCK + 1, MUCH, MUCH - MUCH % BLOCK, MIB - 1, MIB, MIB + 1, 2 * MIB + MUCH);
+                1,
+                BLOCK - 1,
+                BLOCK,
+                BLOCK + 1,
+                MUCH,
+                MUCH - MUCH % BLOCK,
+                BUFFER - 1,
+                BUFFER,
+                BUFFER + 1,
+                2 * BUFFER + MUCH);
         try (OutputStream out = open()) {
             for (int length : lengths) {
                 write(out, length);

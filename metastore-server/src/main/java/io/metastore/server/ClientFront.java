@@ -145,11 +145,7 @@ final class ClientFront {
         bindMetrics(hub, health);
         Scrapes scrapes = new Scrapes(commons.metrics(), commons.readers());
         Gateway gateway = new Gateway(
-                loopback,
-                Services.maxMessageBytes(config),
-                Services.transportLimitBytes(config),
-                answerBytes,
-                callers.audit() != null || traffic != null);
+                loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), answerBytes);
         StatsEndpoint stats = new StatsEndpoint(
                 callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, commons.admin());
         List<Listener> listeners = config.front().listeners();
@@ -164,6 +160,7 @@ final class ClientFront {
                 commons.threads().prefix(),
                 byMetrics.getOrDefault(false, List.of()),
                 ConnectionShare.CLIENTS.connections(),
+                config.bounds().connectionsPerAddress(),
                 inProcessName,
                 config.eventLoops(),
                 Services.transportLimitBytes(config),

@@ -80,7 +80,8 @@ public final class ScaleCommand implements Callable<Integer> {
             }
             chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();
-            contender = Contender.of("metastore", metastore, Contender.BUILT, metastoreArguments);
+            contender = Contender.of("metastore", metastore, Contender.BUILT, metastoreArguments)
+                    .with("--max-leases=0"); // the curve grants further ones beside its million
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }

@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.inprocess.InProcessSocketAddress;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -89,6 +90,15 @@ public final class Origin {
         return address instanceof InProcessSocketAddress ? "in-process" : text(address);
     }
 
+    /** The client's address; null for one who comes by no network. */
+    public @Nullable InetAddress ip() {
+        if (told == null) {
+            return address instanceof InetSocketAddress inet ? inet.getAddress() : null;
+        }
+        String remote = remote();
+        return NetUtil.createInetAddressFromIpAddressString(remote.substring(0, Math.max(0, remote.lastIndexOf(':'))));
+    }
+
     /** What made the call for the client; empty if he did himself. */
     public String via() {
         return told == null ? "" : told.substring(0, Math.max(0, told.indexOf(' ')));
@@ -125,6 +135,8 @@ public final class Origin {
             String host = ip == null ? inet.getHostString() : ip.getHostAddress();
             return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + inet.getPort();
         }
-        return address == null ? "" : address.toString();
+        // A client names its own end of a Unix domain socket, and must not pass for another by that.
+        String name = address == null ? "" : address.toString();
+        return name.isEmpty() ? "" : "unix:" + name;
     }
 }

@@ -482,6 +482,19 @@ public enum Flag {
             "Size at which the audit log is set aside and a new one begins."),
     AUDIT_LOG_MAX_FILES(
             METASTORE, UINT, "audit-log-max-files", "10", "Audit logs that were set aside and are kept; 0 keeps all."),
+    MAX_CONNECTIONS_PER_ADDRESS(
+            METASTORE,
+            UINT,
+            "max-connections-per-address",
+            "1000",
+            "Connections that one client address, other than 127.0.0.1 and ::1, may have open; 0 for any number."),
+    MAX_LEASES(METASTORE, UINT, "max-leases", "1000000", "Leases with which no other is granted; 0 for any number."),
+    MAX_WRONG_PASSWORDS(
+            METASTORE,
+            UINT,
+            "max-wrong-passwords",
+            "20",
+            "Wrong passwords of an address or for a user after which one a second is tried; 0 for any number."),
     TRAFFIC_SAMPLING(
             METASTORE,
             UINT,

@@ -32,6 +32,7 @@ public record ServerConfig(
         int maxRequestBytes,
         int maxTxnOps,
         long maxConcurrentStreams,
+        ClientBounds bounds,
         AutoCompaction autoCompaction,
         Duration watchProgressInterval,
         KeepAlive keepAlive,
@@ -151,6 +152,7 @@ public record ServerConfig(
                 (int) typed.between(Flag.MAX_REQUEST_BYTES, 1, 1 << 30),
                 (int) typed.between(Flag.MAX_TXN_OPS, 1, Integer.MAX_VALUE),
                 typed.orDefault(Flag.MAX_CONCURRENT_STREAMS, 0xffff_ffffL),
+                ClientBounds.from(typed),
                 AutoCompaction.parse(
                         options.get(Flag.AUTO_COMPACTION_MODE), options.get(Flag.AUTO_COMPACTION_RETENTION), problems),
                 progressInterval,

@@ -2,8 +2,10 @@ package io.metastore.server.gateway;
 
 import io.grpc.CallOptions;
 import io.grpc.Metadata;
+import io.metastore.server.audit.Origin;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import java.net.SocketAddress;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
@@ -57,6 +59,12 @@ record CallHeaders(Metadata metadata, CallOptions options) {
         }
         String timeout = headers.get("grpc-timeout");
         return new CallHeaders(metadata, timeout == null || timeout.isEmpty() ? CallOptions.DEFAULT : within(timeout));
+    }
+
+    /** Tells the services for whom the call is made. */
+    CallHeaders from(SocketAddress client) {
+        Origin.tell(metadata, client, "gateway");
+        return this;
     }
 
     /** The method that a form may ask for in place of its own; null if it does not. */

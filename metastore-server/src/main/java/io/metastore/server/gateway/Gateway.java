@@ -1,9 +1,7 @@
 package io.metastore.server.gateway;
 
 import io.grpc.Channel;
-import io.metastore.server.audit.Origin;
 import io.netty.channel.ChannelHandler;
-import java.net.SocketAddress;
 
 /**
  * The JSON gateway. What it calls are this member's own services, over a channel in process, so that every check applies as
@@ -23,23 +21,8 @@ public final class Gateway {
      * @param maxBodyBytes what is held of a body that is no whole request yet
      * @param bodies for all of these together
      * @param memory for large answers
-     * @param tellAddress whether the services want to know for whom it calls
      */
-    record Parts(
-            Channel member,
-            int maxMessageBytes,
-            int maxBodyBytes,
-            BodyMemory bodies,
-            AnswerMemory memory,
-            boolean tellAddress) {
-        /** The headers of a call for the client of this connection. */
-        CallHeaders of(CallHeaders headers, SocketAddress client) {
-            if (tellAddress) {
-                Origin.tell(headers.metadata(), client, "gateway");
-            }
-            return headers;
-        }
-    }
+    record Parts(Channel member, int maxMessageBytes, int maxBodyBytes, BodyMemory bodies, AnswerMemory memory) {}
 
     /**
      * A gateway to a member.
@@ -48,10 +31,8 @@ public final class Gateway {
      * @param maxMessageBytes largest request message
      * @param transportLimitBytes largest message that is read whole, so that its refusal can tell its size
      * @param answerBytes for large answers, together; half as much is for requests that have yet to come in whole
-     * @param tellAddress whether the services want to know for whom it calls: where there is an audit log
      */
-    public Gateway(
-            Channel member, int maxMessageBytes, int transportLimitBytes, long answerBytes, boolean tellAddress) {
+    public Gateway(Channel member, int maxMessageBytes, int transportLimitBytes, long answerBytes) {
         // Base64 makes four bytes of three.
         int maxBodyBytes = (int) Math.min(Integer.MAX_VALUE / 2, transportLimitBytes * 3L / 2);
         parts = new Parts(
@@ -59,8 +40,7 @@ public final class Gateway {
                 maxMessageBytes,
                 maxBodyBytes,
                 new BodyMemory(Math.max(2L * maxBodyBytes, answerBytes / 2)),
-                new AnswerMemory(answerBytes),
-                tellAddress);
+                new AnswerMemory(answerBytes));
     }
 
     /** Serves the requests of one HTTP/1 connection below {@code /v3/}, and lets all others pass. */

@@ -71,8 +71,8 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Answe
             return;
         }
         Route route = Routes.ofEtcd().at(GatewayHandler.pathOf(request));
-        CallHeaders headers = parts.of(
-                CallHeaders.ofToken(authorization(request)), http.channel().remoteAddress());
+        CallHeaders headers =
+                CallHeaders.ofToken(authorization(request)).from(http.channel().remoteAddress());
         ChannelPipeline pipeline = http.pipeline();
         handshaker.handshake(http.channel(), full).addListener(done -> {
             if (!done.isSuccess()) {

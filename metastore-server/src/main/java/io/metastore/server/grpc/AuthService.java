@@ -48,6 +48,7 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
+import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -70,6 +71,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
             Access access,
             Tokens tokens,
             Passwords passwords,
+            LoginBackoff backoff,
             ReadGate gate,
             Function<Command, CompletableFuture<Outcome>> submit,
             LongSupplier revision,
@@ -89,8 +91,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
         // All that is kept of the request while it waits.
         String name = request.getName();
         String password = Passwords.beginning(request.getPassword());
+        InetAddress from = Credentials.current().address();
         behindTheGate()
-                .thenCompose(now -> logins.logIn(name, password))
+                .thenCompose(now -> logins.logIn(from, name, password))
                 .whenComplete((response, failure) -> UnaryAnswer.send(client, response, failure));
     }
 

@@ -6,7 +6,9 @@ import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.metastore.server.audit.Origin;
 import io.metastore.server.door.GrpcNegotiation;
+import java.net.InetAddress;
 import java.util.Iterator;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +90,12 @@ final class Credentials {
         return Attributes.newBuilder()
                 .set(GrpcNegotiation.COMMON_NAME, new String(commonName, UTF_8))
                 .build();
+    }
+
+    /** The client's address, also behind the gateway; null for one who comes by no network. */
+    @Nullable
+    InetAddress address() {
+        return Origin.of(connection, headers).ip();
     }
 
     /** Headers for a call that a service makes in the client's name. */

@@ -9,6 +9,7 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
+import io.metastore.server.door.AddressLimit;
 import io.metastore.server.door.ConnectionLimit;
 import io.metastore.server.door.ConnectionShare;
 import io.metastore.server.door.FirstBytes;
@@ -87,12 +88,14 @@ public final class GrpcServer implements AutoCloseable {
      * What a server is made of.
      *
      * @param maxConnections open at a time, of all listeners together; further ones wait
+     * @param maxConnectionsPerAddress of those; further ones are closed
      * @param requestBytes for requests until their calls have ended, of all connections together
      */
     public record Settings(
             String threadPrefix,
             List<Listener> listen,
             int maxConnections,
+            int maxConnectionsPerAddress,
             String inProcessName,
             int eventLoops,
             int maxInboundMessageBytes,
@@ -106,6 +109,7 @@ public final class GrpcServer implements AutoCloseable {
                     threadPrefix + "metrics-",
                     listeners,
                     ConnectionShare.METRICS.connections(),
+                    maxConnectionsPerAddress,
                     inProcessName,
                     1,
                     maxInboundMessageBytes,
@@ -145,16 +149,17 @@ public final class GrpcServer implements AutoCloseable {
         List<Server> servers = new ArrayList<>();
         List<Channel> httpPorts = new ArrayList<>();
         AcceptedConnections connections = new AcceptedConnections();
+        RejectedConnections rejected = new RejectedConnections("client");
         Sockets sockets = new Sockets(
                 acceptLoop,
                 loops,
                 connections,
+                new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
                 new RequestBudget(Math.max(4L * settings.maxInboundMessageBytes(), settings.requestBytes())));
         GrpcServer server;
         try {
             List<SocketAddress> bound = new ArrayList<>();
-            RejectedConnections rejected = new RejectedConnections("client");
             for (Listener listen : settings.listen()) {
                 FirstBytes.Offer offer = offer(listen, front, rejected);
                 ListenSocket socket = ListenSocket.of(listen.address(), epoll);
@@ -266,12 +271,13 @@ public final class GrpcServer implements AutoCloseable {
             EventLoopGroup acceptLoop,
             EventLoopGroup loops,
             AcceptedConnections connections,
+            AddressLimit perAddress,
             ConnectionLimit limit,
             RequestBudget requests) {
         ChannelFactory<ServerChannel> channels(ListenSocket socket) {
             return () -> {
                 ServerChannel channel = socket.channels().newChannel();
-                channel.pipeline().addLast(limit, connections);
+                channel.pipeline().addLast(perAddress, limit, connections);
                 return channel;
             };
         }

@@ -1,5 +1,6 @@
 package io.metastore.server.grpc;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.EtcdError;
@@ -32,6 +33,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -50,6 +52,8 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * @param submit proposes a command
      * @param spaceCheck throws where there is no room for a command
      * @param idsByRemaining the leases this member knows of, those that end first first
+     * @param count how many those are
+     * @param maxLeases with as many no other is granted
      * @param keysOf the keys attached to a lease; may read the disk
      * @param bound whether members have the memory to end a lease
      * @param readers runs what may read the disk
@@ -61,6 +65,8 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
             Consumer<Command> spaceCheck,
             LeaseAuthority authority,
             Supplier<List<Long>> idsByRemaining,
+            IntSupplier count,
+            int maxLeases,
             LongFunction<List<Key>> keysOf,
             LeaseBound bound,
             Executor readers,
@@ -149,9 +155,21 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
         try {
             parts.spaceCheck.accept(command);
             parts.access.requireUser(caller);
+            if (command instanceof Command.LeaseGrant) {
+                requireRoomForLease();
+            }
             return parts.submit.apply(parts.access.asked(caller, command));
         } catch (RuntimeException refusal) {
             return CompletableFuture.failedFuture(refusal);
+        }
+    }
+
+    /** Before the log, so members may differ in their bounds; grants that are on their way are not counted. */
+    private void requireRoomForLease() {
+        if (parts.count.getAsInt() >= parts.maxLeases) {
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription("too many leases: the limit is " + parts.maxLeases + " (--max-leases)")
+                    .asRuntimeException();
         }
     }
 

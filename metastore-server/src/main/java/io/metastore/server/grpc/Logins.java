@@ -5,14 +5,17 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthenticateResponse;
 import io.metastore.api.rpc.User;
 import io.metastore.server.auth.Passwords;
+import io.metastore.server.grpc.LoginBackoff.Guess;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
+import java.net.InetAddress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +31,7 @@ final class Logins {
     private static final int MAX_LOGIN_ATTEMPTS = 10;
     /** Logins that wait for the comparison that another has begun. */
     private static final int MAX_COMPANIONS = 10_000;
-    /** Who has a longer one waits for a comparison of his own, of which there are few. */
+    /** Who has a longer one does not wait for another's comparison: many could, and each would keep its name meanwhile. */
     private static final int LONGEST_SHARED_NAME = 1_000;
     /** Anybody can send one of a MiB. */
     private static final int LONGEST_LOGGED_NAME = 256;
@@ -39,12 +42,9 @@ final class Logins {
      * Comparisons under way, each for all who ask the same meanwhile: when a member comes back, all its clients log in at
      * once, and most of them as few users.
      */
-    private final Map<Attempt, CompletableFuture<Boolean>> comparing = new ConcurrentHashMap<>();
+    private final Map<Guess, CompletableFuture<Boolean>> comparing = new ConcurrentHashMap<>();
 
     private final Semaphore companions = new Semaphore(MAX_COMPANIONS);
-
-    /** A name and a password, and which state of the users they are compared with. */
-    private record Attempt(String name, String password, long authRevision) {}
 
     Logins(AuthService.Parts parts) {
         this.parts = parts;
@@ -53,16 +53,24 @@ final class Logins {
     /**
      * To be called behind the read gate.
      *
+     * @param from the client's address; null for one who comes by no network
      * @param password {@link Passwords#beginning} of it, which is kept while it waits
      */
-    CompletableFuture<AuthenticateResponse> logIn(String name, String password) {
-        return logIn(name, password, MAX_LOGIN_ATTEMPTS);
+    CompletableFuture<AuthenticateResponse> logIn(@Nullable InetAddress from, String name, String password) {
+        Guess guess = new Guess(name, password, parts.access().state().revision());
+        return switch (parts.backoff().judge(from, guess)) {
+            case COMPARE -> logIn(from, name, password, MAX_LOGIN_ATTEMPTS);
+            case WRONG_AGAIN -> CompletableFuture.failedFuture(EtcdError.AUTH_FAILED.exception());
+            case TOO_SOON -> CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+        };
     }
 
-    private CompletableFuture<AuthenticateResponse> logIn(String name, String password, int attempts) {
+    private CompletableFuture<AuthenticateResponse> logIn(
+            @Nullable InetAddress from, String name, String password, int attempts) {
         AuthState auth = parts.access().state();
         return checkPassword(name, password, auth).thenCompose(right -> {
             if (!right) {
+                parts.backoff().wrong(from, new Guess(name, password, auth.revision()));
                 LOG.warn(
                         "invalid authentication was requested user={}",
                         name.substring(0, Math.min(name.length(), LONGEST_LOGGED_NAME)));
@@ -74,7 +82,7 @@ final class Logins {
                 }
                 // The password may have been changed while it was compared with the old hash.
                 return attempts > 1
-                        ? logIn(name, password, attempts - 1)
+                        ? logIn(from, name, password, attempts - 1)
                         : CompletableFuture.failedFuture(EtcdError.AUTH_OLD_REVISION.exception());
             });
         });
@@ -88,19 +96,16 @@ final class Logins {
         if (user.isPresent() && user.get().getOptions().getNoPassword()) {
             return CompletableFuture.failedFuture(EtcdError.NO_PASSWORD_USER.exception());
         }
-        if (name.length() > LONGEST_SHARED_NAME) {
-            return compare(user, password);
-        }
-        Attempt attempt = new Attempt(name, password, auth.revision());
+        Guess guess = new Guess(name, password, auth.revision());
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        CompletableFuture<Boolean> underWay = comparing.putIfAbsent(attempt, answer);
+        CompletableFuture<Boolean> underWay = comparing.putIfAbsent(guess, answer);
         if (underWay != null) {
-            return companions.tryAcquire()
+            return name.length() <= LONGEST_SHARED_NAME && companions.tryAcquire()
                     ? underWay.whenComplete((right, failure) -> companions.release())
                     : CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         compare(user, password).whenComplete((right, failure) -> {
-            comparing.remove(attempt);
+            comparing.remove(guess);
             if (failure == null) {
                 answer.complete(right);
             } else {

@@ -60,7 +60,7 @@ public final class Services {
      * What services are made of.
      *
      * @param expiry knows the order in which leases end
-     * @param random source of lease ids; must not be guessed by its earlier ones
+     * @param random source of lease ids and keys of hashes; must not be guessed by its earlier ones
      * @param self the way to this member's own services, for those that are made of others
      * @param learner whether this member is one
      * @param leader ends streams that need a leader when there is none
@@ -183,6 +183,8 @@ public final class Services {
                 parts.space()::check,
                 parts.leases(),
                 parts.expiry()::idsByRemaining,
+                parts.expiry()::size,
+                parts.config().bounds().leases(),
                 state.leases()::keysOf,
                 bound,
                 parts.pools().readers(),
@@ -221,6 +223,7 @@ public final class Services {
                 parts.access(),
                 parts.tokens(),
                 parts.passwords(),
+                new LoginBackoff(parts.config().bounds().wrongPasswords(), System::nanoTime, parts.random()),
                 parts.gate(),
                 parts.replica().replicator()::submit,
                 parts.replica().state().store()::currentRevision,

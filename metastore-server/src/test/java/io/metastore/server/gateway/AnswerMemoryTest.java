@@ -56,7 +56,7 @@ class AnswerMemoryTest {
                 .build()
                 .start();
         member = InProcessChannelBuilder.forName(name).directExecutor().build();
-        parts = new Gateway.Parts(member, MIB, MIB, new BodyMemory(MIB), new AnswerMemory(8 * MIB), false);
+        parts = new Gateway.Parts(member, MIB, MIB, new BodyMemory(MIB), new AnswerMemory(8 * MIB));
     }
 
     @AfterEach

@@ -52,6 +52,7 @@ class GrpcServerTest {
                 "test-",
                 List.of(new Listener(address, true, false, traffic)),
                 10,
+                10,
                 "test",
                 1,
                 1 << 20,

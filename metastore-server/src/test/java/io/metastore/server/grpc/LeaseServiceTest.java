@@ -119,6 +119,8 @@ class LeaseServiceTest {
                 },
                 keeper,
                 queue::idsByRemaining,
+                queue::size,
+                Integer.MAX_VALUE,
                 state.leases()::keysOf,
                 new LeaseBound(state, 1 << 20), // has memory for a thousand keys
                 task -> readers.execute(task),

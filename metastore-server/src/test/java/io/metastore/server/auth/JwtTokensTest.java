@@ -3,6 +3,9 @@ package io.metastore.server.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.metastore.api.EtcdError;
 import io.metastore.server.config.GoDuration;
 import io.metastore.storage.auth.AuthState;
@@ -13,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.Key;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -33,6 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class JwtTokensTest {
@@ -283,6 +288,27 @@ class JwtTokensTest {
 
         assertThat(none.callerOf("abc.7", auth)).isNull();
         assertThatThrownBy(() -> none.issue("u", 1)).hasMessage(EtcdError.AUTH_FAILED.text());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
+    void aKeyThatOthersMayReadIsWarnedOfAndUsed(String mode, int warnings) throws Exception {
+        Path key = Files.writeString(directory.resolve("shared"), "a secret");
+        Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
+        Logger logger = (Logger) LoggerFactory.getLogger(SecretFiles.class);
+        ListAppender<ILoggingEvent> told = new ListAppender<>();
+        told.start();
+        logger.addAppender(told);
+        try {
+            Tokens tokens = tokens("jwt,sign-method=HS256,priv-key=" + key);
+            assertThat(tokens.callerOf(tokens.issue("u", 3), auth)).isEqualTo(new Caller("u", 3));
+        } finally {
+            logger.detachAppender(told);
+        }
+
+        assertThat(told.list)
+                .filteredOn(line -> line.getFormattedMessage().contains(key.toString()))
+                .hasSize(warnings);
     }
 
     private Tokens tokens(String options) throws Exception {

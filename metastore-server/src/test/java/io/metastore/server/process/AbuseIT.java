@@ -7,9 +7,12 @@ import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.AuthEnableRequest;
@@ -23,6 +26,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.StatusRequest;
+import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
@@ -32,6 +36,7 @@ import io.metastore.server.tls.TestCa;
 import io.metastore.server.tls.TestCa.Issued;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.net.Socket;
 import java.net.SocketException;
@@ -39,42 +44,53 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * What anybody who reaches the port can do to a member, one thing after the other, while another client puts and gets: that one is
- * served all along, and the member leads on. Prints how it was served, and the memory.
+ * What anybody who reaches the port can do to the leader of three members, one thing after the other, while another client puts and
+ * gets: that one is served all along, the member leads on, and it lets go of all that the abuse has left. Prints how the client was
+ * served, and the memory.
+ *
+ * <p>Every build does a tenth of each. With {@code -Dslow} it is done in full, what waits for the member's patience too, and times
+ * are judged.
  */
 @Isolated("It measures how another client is served")
-@Tag("slow")
-@Timeout(value = 10, unit = TimeUnit.MINUTES)
+@Timeout(value = 12, unit = TimeUnit.MINUTES)
 class AbuseIT {
+    private static final boolean FULL = System.getProperty("slow") != null;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final int PROBES = 200;
+    private static final Duration RECOVERY = FULL ? Duration.ofSeconds(10) : PATIENCE;
+    private static final int PROBES = FULL ? 200 : 20;
     private static final int IN_FLIGHT = 16;
     /** The heap of 1 GiB, as much again for buffers, and half of it for the engine and the JVM itself. */
     private static final long MAX_RESIDENT_BYTES = 2_560L << 20;
+    /** Connections between members come and go. */
+    private static final int SPARE_SOCKETS = 4;
 
+    private static final String PASSWORD = "the-right-password";
+    private static final String WRONG_PASSWORD = "a-wrong-password";
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     @TempDir
     Path directory;
 
+    private ProcessCluster cluster;
     private ProcessMember member;
     private ManagedChannel channel;
+    private Path privateKey;
+    private long idleSockets;
     private final List<Socket> sockets = new ArrayList<>();
     private final List<ManagedChannel> watching = new ArrayList<>();
     /** Of the other client, once it has logged in. */
@@ -82,65 +98,78 @@ class AbuseIT {
 
     /** Does its worst, and returns when it has. */
     private interface Abuse {
-        void run() throws Exception;
+        void run(int times) throws Exception;
     }
 
     @BeforeEach
     void start() {
         Issued server = new TestCa(directory, "ca").issue("server");
+        privateKey = server.key();
         Program program = Binaries.metastore()
                 .withEnvironment("METASTORE_HEAP", "1g")
-                .withFlags("--cert-file=" + server.certificate(), "--key-file=" + server.key());
-        member = new ProcessMember(program, directory.resolve("data"))
-                .securedToo()
-                .start();
+                .withFlags("--cert-file=" + server.certificate(), "--key-file=" + privateKey)
+                .withFlags("--auth-token=jwt,sign-method=ES256,priv-key=" + privateKey);
+        cluster = new ProcessCluster(program, directory, 3);
+        cluster.members().forEach(ProcessMember::securedToo);
+        cluster.start();
+        member = cluster.members().stream().filter(AbuseIT::leads).findAny().orElseThrow();
         channel = member.channel();
     }
 
     @AfterEach
     void end() {
         release();
-        channel.shutdownNow();
-        member.close();
+        if (channel != null) {
+            channel.shutdownNow();
+        }
+        cluster.close();
     }
 
     @Test
     void leavesOthersServed() throws Exception {
-        long term = term();
-        Map<String, Abuse> abuses = new LinkedHashMap<>();
-        abuses.put("nothing", () -> {});
-        int silent = affordable(10_000);
-        abuses.put(silent + " connections that say nothing", () -> open(silent, ""));
-        abuses.put("1,000 handshakes that are not finished", () -> {
-            byte[] hello = HostileBytes.clientHello();
-            for (int i = 0; i < 1_000; i++) {
-                say(hello);
+        long term = statusAsRoot().getRaftTerm();
+        idleSockets = openSockets();
+
+        meanwhile(0, "nothing", none -> {});
+        connections();
+        http();
+        frames();
+        requests();
+        logins();
+        meanwhile(0, "nothing any more", none -> {});
+
+        assertThat(statusAsRoot().getRaftTerm())
+                .as("term: nobody else was elected")
+                .isEqualTo(term);
+        assertSecretsAreKept();
+    }
+
+    private void connections() throws Exception {
+        meanwhile(affordable(10_000), "connections that say nothing", times -> open(times, ""));
+        byte[] hello = HostileBytes.clientHello();
+        meanwhile(1_000, "handshakes that are not finished", times -> {
+            // The member closes each after 10 s: for a minute there are as many again.
+            for (int round = 0; round < (FULL ? 6 : 1); round++) {
+                release();
+                say(times, hello);
+                awaitTimeouts();
             }
-            awaitAllClosed();
         });
-        abuses.put("500 requests that do not come to their end", () -> {
-            open(500, "GET /health HTTP/1.1\r\nX-Slow: ");
-            awaitAllClosed();
+    }
+
+    private void http() throws Exception {
+        meanwhile(500, "requests that do not come to their end", times -> {
+            open(times, "GET /health HTTP/1.1\r\nX-Slow: ");
+            awaitTimeouts();
         });
-        abuses.put("50 MB of headers", () -> open(50, "GET /health HTTP/1.1\r\nX-Long: " + "x".repeat(1_000_000)));
+        meanwhile(
+                50, "MB of headers", times -> open(times, "GET /health HTTP/1.1\r\nX-Long: " + "x".repeat(1_000_000)));
         String unfinished = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 9000000\r\n\r\n{\"key\":\""
                 + "A".repeat(8_000_000);
-        abuses.put("100 puts over HTTP that stop after 8 MB", () -> open(100, unfinished));
-        byte[] unfinishedPuts = HostileBytes.unfinishedPuts(2);
-        abuses.put("1,000 puts over gRPC that stop after 5 MB", () -> {
-            for (int i = 0; i < 500; i++) {
-                say(unfinishedPuts);
-            }
-        });
-        abuses.put("100,000 pings", () -> awaitClosed(say(HostileBytes.pings(100_000))));
-        abuses.put("50 MB of headers over HTTP/2", () -> {
-            for (int i = 0; i < 50; i++) {
-                awaitClosed(say(HostileBytes.continuations(1_000)));
-            }
-        });
-        abuses.put("200 frames of WebSockets that stop after 8 MB", () -> {
-            byte[] frame = HostileBytes.unfinishedWebSocketFrame();
-            for (int i = 0; i < 200; i++) {
+        meanwhile(100, "puts over HTTP that stop after 8 MB", times -> open(times, unfinished));
+        byte[] frame = HostileBytes.unfinishedWebSocketFrame();
+        meanwhile(200, "frames of WebSockets that stop after 8 MB", times -> {
+            for (int i = 0; i < times; i++) {
                 Socket socket = say(HostileBytes.webSocketUpgrade());
                 assertThat(socket.getInputStream().readNBytes(12))
                         .asString(US_ASCII)
@@ -148,13 +177,13 @@ class AbuseIT {
                 say(socket, frame);
             }
         });
-        abuses.put("5,000 answers of 700 KB that are not read", () -> {
+        meanwhile(5_000, "answers of 700 KB that are not read", times -> {
             kv().put(put("abc", 525_000)).get();
-            open(50, range("{\"key\":\"YWJj\"}").repeat(100));
+            open(times / 100, range("{\"key\":\"YWJj\"}").repeat(100));
         });
-        abuses.put("900 requests of malformed JSON", () -> {
+        meanwhile(900, "requests of malformed JSON", times -> {
             for (String json : List.of("{\"key\":", "{\"key\":\"*\"}", "[".repeat(100_000))) {
-                open(300, range(json));
+                open(times / 3, range(json));
             }
             for (Socket socket : sockets) {
                 assertThat(socket.getInputStream().readNBytes(12))
@@ -162,58 +191,67 @@ class AbuseIT {
                         .endsWith("400");
             }
         });
-        // A connection that has more of them is closed.
-        byte[] resets = HostileBytes.resets(20_000);
-        abuses.put("100,000 calls that are reset", () -> {
-            for (int i = 0; i < 5; i++) {
-                say(resets);
-            }
-        });
-        abuses.put("25,000 resets on one connection, which is closed", () -> {
-            awaitClosed(say(HostileBytes.resets(25_000)));
-        });
-        abuses.put("50 requests that grow to 16 MiB when unpacked", () -> calls(50, this::bomb));
-        abuses.put("200 values of 1.5 MB", () -> calls(200, this::largePut));
-        abuses.put("200 transactions of 128 ranges", () -> {
-            fill();
-            calls(200, this::ranges);
-        });
-        abuses.put("50,000 watches of the key that the other client puts", () -> watch(50_000));
-        abuses.put("nothing any more", () -> {});
-
-        for (Map.Entry<String, Abuse> abuse : abuses.entrySet()) {
-            assertOtherIsServed(abuse.getKey(), abuse.getValue());
-        }
-
-        assertThat(term()).as("term: nobody else was elected").isEqualTo(term);
     }
 
-    /** Each takes some tens of milliseconds of a core to be compared. */
-    @Test
-    void wrongPasswordsLeaveServedWhoHasLoggedIn() throws Exception {
+    private void frames() throws Exception {
+        meanwhile(
+                1_000, "puts over gRPC that stop after 5 MB", times -> say(times / 2, HostileBytes.unfinishedPuts(2)));
+        meanwhile(100_000, "pings", times -> awaitClosed(say(HostileBytes.pings(times))));
+        meanwhile(50, "MB of headers over HTTP/2", times -> {
+            for (int i = 0; i < times; i++) {
+                awaitClosed(say(HostileBytes.continuations(1_000)));
+            }
+        });
+        // A connection that has more than 20,000 of them is closed.
+        meanwhile(100_000, "calls that are reset", times -> say(5, HostileBytes.resets(times / 5)));
+        meanwhile(
+                0,
+                "25,000 resets on one connection, which is closed",
+                none -> awaitClosed(say(HostileBytes.resets(25_000))));
+    }
+
+    private void requests() throws Exception {
+        meanwhile(50, "requests that grow to 16 MiB when unpacked", times -> calls(times, this::bomb));
+        meanwhile(200, "values of 1.5 MB", times -> calls(times, this::largePut));
+        meanwhile(200, "transactions of 128 ranges", times -> {
+            fill();
+            calls(times, this::ranges);
+        });
+        meanwhile(50_000, "watches of the key that the other client puts", this::watch);
+        meanwhile(200, "MB for a watcher that never reads", times -> {
+            watchWithoutReading("unread");
+            calls(times, () -> kv().put(put("unread", 1_000_000)));
+        });
+    }
+
+    private void logins() throws Exception {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
         auth.userAdd(AuthUserAddRequest.newBuilder()
                 .setName("root")
-                .setPassword("right")
+                .setPassword(PASSWORD)
                 .build());
         auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
                 .setUser("root")
                 .setRole("root")
                 .build());
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
-        credentials.put(TOKEN, auth.authenticate(login("right")).getToken());
+        credentials.put(TOKEN, auth.authenticate(login(PASSWORD)).getToken());
 
-        assertOtherIsServed("200 wrong passwords at once", () -> {
+        // Each takes some tens of milliseconds of a core to be compared.
+        meanwhile(200, "wrong passwords at once", times -> {
             List<ListenableFuture<?>> logins = new ArrayList<>();
-            for (int i = 0; i < 200; i++) {
-                logins.add(AuthGrpc.newFutureStub(channel).authenticate(login("wrong" + i)));
+            for (int i = 0; i < times; i++) {
+                logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
             }
             Futures.successfulAsList(logins).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         });
         Metadata forged = new Metadata();
-        forged.put(TOKEN, "forgedforgedforg.1");
-        KVGrpc.KVFutureStub forger = kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forged));
-        assertOtherIsServed("10,000 forged tokens", () -> calls(10_000, () -> forger.put(put("forged", 1))));
+        forged.put(TOKEN, credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20)));
+        meanwhile(
+                10_000,
+                "forged tokens",
+                times -> calls(times, () -> kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forged))
+                        .put(put("forged", 1))));
     }
 
     private static AuthenticateRequest login(String password) {
@@ -223,31 +261,93 @@ class AbuseIT {
                 .build();
     }
 
-    private void assertOtherIsServed(String meanwhile, Abuse abuse) throws Exception {
+    /** @param inFull how often it is done; 0 for what is not counted */
+    private void meanwhile(int inFull, String what, Abuse abuse) throws Exception {
+        int times = FULL ? inFull : inFull / 10;
+        String name = times == 0 ? what : String.format(Locale.ROOT, "%,d %s", times, what);
         Probe probe = new Probe(member.channel(), credentials);
-        Thread thread = new Thread(probe, "probe");
-        thread.setDaemon(true);
-        thread.start();
-        abuse.run();
-        probe.awaitMore(PROBES);
-        probe.stopped = true;
-        thread.join(PATIENCE.toMillis());
+        try (probe) {
+            abuse.run(times);
+            probe.awaitMore(PROBES);
+        }
         long resident = residentBytes();
+        long released = System.nanoTime();
         release();
+        Eventually.await(RECOVERY, () -> "all is as before after " + name, this::isBackToNormal);
+        long recovery = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - released);
 
-        System.out.printf("%-50s %s, %d MiB%n", meanwhile, probe, resident >> 20);
-        assertThat(member.isAlive()).isTrue();
-        assertThat(member.log()).as(meanwhile).doesNotContain("MemoryError");
-        assertThat(resident).as(meanwhile).isLessThan(MAX_RESIDENT_BYTES);
-        assertThat(probe.failures).as(meanwhile).isEmpty();
-        assertThat(probe.p99Millis()).as(meanwhile).isLessThan(1_000);
+        System.out.printf("%-55s %s, %d MiB, as before after %d ms%n", name, probe, resident >> 20, recovery);
+        assertThat(member.log()).as(name).doesNotContain("MemoryError");
+        assertThat(resident).as(name).isLessThan(MAX_RESIDENT_BYTES);
+        assertThat(probe.failures()).as(name).isEmpty();
+        if (FULL) {
+            assertThat(probe.millis(0.99)).as(name).isLessThan(1_000);
+            assertThat(recovery).as(name).isLessThan(RECOVERY.toMillis());
+        }
     }
 
-    private long term() {
-        return MaintenanceGrpc.newBlockingStub(channel)
+    /** No connection is left of it, and a new client is served: promptly, where times are judged. */
+    private boolean isBackToNormal() {
+        if (openSockets() > idleSockets + SPARE_SOCKETS) {
+            return false;
+        }
+        try (Probe probe = new Probe(member.channel(), credentials).awaitMore(PROBES / 2)) {
+            return probe.failures().isEmpty() && (!FULL || probe.millis(0.9) < 25);
+        }
+    }
+
+    /** What is secret by its form is looked for when any member is closed. */
+    private void assertSecretsAreKept() throws IOException {
+        cluster.close();
+        String token = credentials.get(TOKEN);
+        List<String> secrets = List.of(
+                PASSWORD,
+                WRONG_PASSWORD,
+                token.substring(token.lastIndexOf('.') + 1),
+                Files.readAllLines(privateKey).get(2));
+        for (ProcessMember each : cluster.members()) {
+            assertThat(each.log()).doesNotContain(secrets).doesNotContain(Probe.VALUE);
+            assertThat(Leaks.inFiles(each.dataDir(), secrets)).isEmpty();
+            assertThat(Leaks.inFiles(each.dataDir(), List.of(Probe.VALUE)))
+                    .as("what files hold is found")
+                    .isNotEmpty();
+        }
+    }
+
+    private static boolean leads(ProcessMember candidate) {
+        ManagedChannel own = candidate.channel();
+        try {
+            StatusResponse status = status(own);
+            return status.getLeader() == status.getHeader().getMemberId();
+        } finally {
+            own.shutdownNow();
+        }
+    }
+
+    private StatusResponse statusAsRoot() {
+        return status(ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(credentials)));
+    }
+
+    private static StatusResponse status(Channel of) {
+        return MaintenanceGrpc.newBlockingStub(of)
                 .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance())
-                .getRaftTerm();
+                .status(StatusRequest.getDefaultInstance());
+    }
+
+    private long openSockets() {
+        try (Stream<Path> descriptors = Files.list(Path.of("/proc", Long.toString(member.pid()), "fd"))) {
+            return descriptors.filter(AbuseIT::isSocket).count();
+        } catch (IOException ended) {
+            throw new UncheckedIOException(ended);
+        }
+    }
+
+    private static boolean isSocket(Path descriptor) {
+        try {
+            return Files.readSymbolicLink(descriptor).toString().startsWith("socket:");
+        } catch (IOException closed) {
+            return false;
+        }
     }
 
     private long residentBytes() throws IOException {
@@ -277,8 +377,12 @@ class AbuseIT {
     }
 
     private void open(int connections, String beginning) throws IOException {
+        say(connections, beginning.getBytes(US_ASCII));
+    }
+
+    private void say(int connections, byte[] bytes) throws IOException {
         for (int i = 0; i < connections; i++) {
-            say(beginning.getBytes(US_ASCII));
+            say(bytes);
         }
     }
 
@@ -305,8 +409,9 @@ class AbuseIT {
         return "POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: " + json.length() + "\r\n\r\n" + json;
     }
 
-    private void awaitAllClosed() throws IOException {
-        for (Socket socket : sockets) {
+    /** Until the member has closed them all, which a short run does not wait for. */
+    private void awaitTimeouts() throws IOException {
+        for (Socket socket : FULL ? sockets : List.<Socket>of()) {
             awaitClosed(socket);
         }
     }
@@ -385,7 +490,7 @@ class AbuseIT {
     /** Five streams with as many watches each, which read all that they are told until the end. */
     private void watch(int watches) {
         WatchRequest create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("probe")))
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Probe.KEY))
                 .build();
         AtomicInteger created = new AtomicInteger();
         for (int stream = 0; stream < 5; stream++) {
@@ -409,7 +514,33 @@ class AbuseIT {
                 requests.onNext(create);
             }
         }
-        Eventually.await(PATIENCE, () -> watches + " watches, there are " + created, () -> created.get() == watches);
+        // Each answer waits behind the events of all watches before it.
+        Eventually.await(
+                PATIENCE.multipliedBy(4),
+                () -> watches + " watches, there are " + created,
+                () -> created.get() == watches);
+    }
+
+    /** It takes the answer that the watch is there, and nothing after it. */
+    private void watchWithoutReading(String key) throws Exception {
+        ManagedChannel own = member.channel();
+        watching.add(own);
+        CompletableFuture<WatchResponse> created = new CompletableFuture<>();
+        ClientCall<WatchRequest, WatchResponse> call = own.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        created.complete(response);
+                    }
+                },
+                new Metadata());
+        call.request(1);
+        call.sendMessage(WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)))
+                .build());
+        assertThat(created.get(PATIENCE.toSeconds(), TimeUnit.SECONDS).getCreated())
+                .isTrue();
     }
 
     private static PutRequest put(String key, int bytes) {
@@ -417,69 +548,5 @@ class AbuseIT {
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFrom(new byte[bytes]))
                 .build();
-    }
-
-    /** A client like any other: a put, a linearizable get, and again. */
-    private static final class Probe implements Runnable {
-        private final ManagedChannel channel;
-        private final Metadata credentials;
-        private final List<Long> nanos = Collections.synchronizedList(new ArrayList<>());
-        private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
-        private volatile boolean stopped;
-
-        Probe(ManagedChannel channel, Metadata credentials) {
-            this.channel = channel;
-            this.credentials = credentials;
-        }
-
-        @Override
-        public void run() {
-            while (!stopped) {
-                call(() -> stub().put(put("probe", 100)));
-                call(() -> stub().range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("probe"))
-                        .build()));
-            }
-            channel.shutdownNow();
-        }
-
-        private KVGrpc.KVBlockingStub stub() {
-            return KVGrpc.newBlockingStub(channel)
-                    .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(credentials))
-                    .withDeadlineAfter(5, TimeUnit.SECONDS);
-        }
-
-        private void call(Runnable call) {
-            long start = System.nanoTime();
-            try {
-                call.run();
-            } catch (StatusRuntimeException failure) {
-                failures.add(failure.getMessage());
-            }
-            nanos.add(System.nanoTime() - start);
-        }
-
-        void awaitMore(int calls) {
-            int wanted = nanos.size() + calls;
-            Eventually.await(
-                    PATIENCE, () -> wanted + " calls, there are " + nanos.size(), () -> nanos.size() >= wanted);
-        }
-
-        private long millis(double share) {
-            synchronized (nanos) {
-                List<Long> sorted = nanos.stream().sorted().toList();
-                return TimeUnit.NANOSECONDS.toMillis(sorted.get((int) (share * (sorted.size() - 1))));
-            }
-        }
-
-        long p99Millis() {
-            return millis(0.99);
-        }
-
-        @Override
-        public String toString() {
-            return "%d calls, %d failed, p50 %d ms, p99 %d ms, longest %d ms"
-                    .formatted(nanos.size(), failures.size(), millis(0.5), p99Millis(), millis(1));
-        }
     }
 }

@@ -17,6 +17,8 @@ import java.util.stream.Stream;
  * green run cannot hide that nothing was run.
  */
 public final class Binaries {
+    /** The name of the packaged server as a {@link Program}. */
+    static final String OURS = "metastore";
 
     private Binaries() {}
 
@@ -60,7 +62,7 @@ public final class Binaries {
                 Files.isExecutable(launcher),
                 "no packaged server: %s is missing (`mvn -DskipTests package`, or set METASTORE_HOME)"
                         .formatted(launcher));
-        return Program.of("metastore", launcher);
+        return Program.of(OURS, launcher);
     }
 
     /** A tool of the operating system that a fault needs. */

@@ -58,6 +58,9 @@ public final class ProcessCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        members.stream()
+                .filter(ProcessMember::isAlive)
+                .forEach(ProcessMember::kill); // all, though one may fail to close
         members.forEach(ProcessMember::close);
     }
 }

@@ -248,10 +248,20 @@ public final class ProcessMember implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 40), lines.size()));
     }
 
+    /** Ends the process, and fails if ours has given away a secret: so that is looked for in whatever a test has done. */
     @Override
     public void close() {
         if (isAlive()) {
             kill();
+        }
+        if (program.name().equals(Binaries.OURS)) {
+            List<String> leaks = new ArrayList<>(Leaks.inLog(log()));
+            if (logOfThisStart().contains(READY) && Files.isDirectory(dataDir)) {
+                leaks.addAll(Leaks.byMode(dataDir));
+            }
+            if (!leaks.isEmpty()) {
+                throw new AssertionError(String.join("\n", leaks));
+            }
         }
     }
 

@@ -2,28 +2,22 @@ package io.metastore.server.compat.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.ElectionGrpc;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.LockGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.WatchCreateRequest;
-import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,24 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class AuthIT {
 
-    /** Beside a permission for all from m to n: within it, all of it, beyond it at either end or both, and without an end. */
-    private static final List<Keys.Range> RANGES = List.of(
-            range("m", ""),
-            range("n", ""),
-            range("m1", "m5"),
-            range("m", "n"),
-            range("l", "m5"),
-            range("m5", "o"),
-            range("a", "z"),
-            new Keys.Range(Keys.utf8("m"), Keys.ZERO),
-            new Keys.Range(Keys.ZERO, Keys.ZERO));
-
     @TempDir
     Path directory;
-
-    private static Keys.Range range(String key, String end) {
-        return new Keys.Range(Keys.utf8(key), Keys.utf8(end));
-    }
 
     /**
      * With auth on: for nobody, for garbage, for a token that has ended, for a user without roles, for one who may read and write
@@ -102,23 +80,24 @@ class AuthIT {
             EveryMethod.harmless(Keys.utf8("k")).forEach(call -> users.call("admin", call));
             everyRange(users, "admin");
             System.out.printf("auth: every method for every caller%n%s%n", run.summary());
-            assertThat(run.calls().keySet()).containsAll(everyName());
+            assertThat(run.calls().keySet())
+                    .containsAll(EveryMethod.served().stream()
+                            .map(MethodDescriptor::getFullMethodName)
+                            .toList());
         }
     }
 
-    private static List<String> everyName() {
-        return Stream.of(
-                        KVGrpc.getServiceDescriptor(),
-                        WatchGrpc.getServiceDescriptor(),
-                        LeaseGrpc.getServiceDescriptor(),
-                        ClusterGrpc.getServiceDescriptor(),
-                        MaintenanceGrpc.getServiceDescriptor(),
-                        AuthGrpc.getServiceDescriptor(),
-                        LockGrpc.getServiceDescriptor(),
-                        ElectionGrpc.getServiceDescriptor())
-                .flatMap(service -> service.getMethods().stream())
-                .map(method -> method.getFullMethodName())
-                .toList();
+    @Test
+    void etcdAnswersAsTheTableSays() throws Exception {
+        AccessTable table = new AccessTable(directory);
+        try (ProcessMember etcd = member(Binaries.etcd().withFlags("--auth-token=" + table.tokenOptions()), "etcd")) {
+            ManagedChannel channel = etcd.channel();
+            String answered = table.of(channel);
+            channel.shutdownNow();
+            // To take the place of the table when calls are added.
+            Files.writeString(Path.of("target", "access.txt"), answered);
+            assertThat(answered).isEqualTo(AccessTable.expected());
+        }
     }
 
     private static void addUser(AuthRun users, String name) {
@@ -139,7 +118,7 @@ class AuthIT {
     }
 
     private static void everyRange(AuthRun users, String caller) {
-        for (Keys.Range range : RANGES) {
+        for (Keys.Range range : EveryMethod.RANGES) {
             EveryMethod.ofRange(range).forEach(call -> users.call(caller, call));
             users.watch(
                     caller,

@@ -1,6 +1,7 @@
 package io.metastore.server.compat.differential;
 
 import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.AuthDisableRequest;
@@ -57,12 +58,44 @@ import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
+import io.metastore.api.rpc.WatchGrpc;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** One request of each method, for whoever wants to know who may make it. */
 final class EveryMethod {
 
+    /** Beside a permission for all from m to n: within it, all of it, beyond it at either end or both, and without an end. */
+    static final List<Keys.Range> RANGES = List.of(
+            range("m", ""),
+            range("n", ""),
+            range("m1", "m5"),
+            range("m", "n"),
+            range("l", "m5"),
+            range("m5", "o"),
+            range("a", "z"),
+            new Keys.Range(Keys.utf8("m"), Keys.ZERO),
+            new Keys.Range(Keys.ZERO, Keys.ZERO));
+
     private EveryMethod() {}
+
+    private static Keys.Range range(String key, String end) {
+        return new Keys.Range(Keys.utf8(key), Keys.utf8(end));
+    }
+
+    static List<MethodDescriptor<?, ?>> served() {
+        return Stream.of(
+                        KVGrpc.getServiceDescriptor(),
+                        WatchGrpc.getServiceDescriptor(),
+                        LeaseGrpc.getServiceDescriptor(),
+                        ClusterGrpc.getServiceDescriptor(),
+                        MaintenanceGrpc.getServiceDescriptor(),
+                        AuthGrpc.getServiceDescriptor(),
+                        LockGrpc.getServiceDescriptor(),
+                        ElectionGrpc.getServiceDescriptor())
+                .flatMap(service -> service.getMethods().stream())
+                .toList();
+    }
 
     /** One of each method that we serve, none of which takes away what the others need. Those about keys are about this one. */
     static List<Rpc> harmless(ByteString key) {

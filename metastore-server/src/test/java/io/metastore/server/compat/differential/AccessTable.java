@@ -1,0 +1,215 @@
+package io.metastore.server.compat.differential;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.Message;
+import io.grpc.Channel;
+import io.grpc.MethodDescriptor;
+import io.metastore.api.rpc.AuthDisableRequest;
+import io.metastore.api.rpc.AuthEnableRequest;
+import io.metastore.api.rpc.AuthGrpc;
+import io.metastore.api.rpc.AuthRoleAddRequest;
+import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
+import io.metastore.api.rpc.AuthStatusRequest;
+import io.metastore.api.rpc.AuthStatusResponse;
+import io.metastore.api.rpc.AuthUserAddRequest;
+import io.metastore.api.rpc.AuthUserGrantRoleRequest;
+import io.metastore.api.rpc.AuthenticateRequest;
+import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.Permission;
+import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.auth.TokenOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Who may do what, as a table: a line for each call, a column for each kind of caller. What etcd answers is kept in {@code
+ * access.txt}, so that a change of it is seen, and checked where there is no etcd.
+ */
+final class AccessTable {
+    private static final String ADMIN = "admin";
+    private static final String LINE = "%-12s%-12s%-12s%-12s%-12s%-12s%s";
+    /** "other-keys" may read and write from m to n. */
+    private static final List<String> CALLERS = List.of("nobody", "garbage", "expired", "no-role", "other-keys", ADMIN);
+
+    /** Would end etcd, its quorum, the table, or never. All but the last have another line. */
+    private static final List<String> NOT_FOR_ADMIN = List.of("Alarm", "MemberAdd", "AuthDisable", "Observe");
+
+    private final String tokenOptions;
+    private final List<String> lines = new ArrayList<>();
+    private Channel server;
+
+    /** With a file in this directory. */
+    AccessTable(Path directory) throws IOException {
+        tokenOptions = "jwt,sign-method=HS256,priv-key=" + Files.writeString(directory.resolve("secret"), "shared");
+    }
+
+    /** What the server has to have as {@code --auth-token}: tokens are signed here, also one that has expired. */
+    String tokenOptions() {
+        return tokenOptions;
+    }
+
+    static String expected() throws IOException {
+        try (InputStream table = AccessTable.class.getResourceAsStream("access.txt")) {
+            return new String(table.readAllBytes(), UTF_8);
+        }
+    }
+
+    /** Asks a server that has no users yet. */
+    String of(Channel itsChannel) {
+        server = itsChannel;
+        enableWithUsers();
+        add(CALLERS, "call");
+        for (Rpc call : EveryMethod.refused()) {
+            line(
+                    call.toString(),
+                    caller -> caller.equals(ADMIN)
+                                    && NOT_FOR_ADMIN.contains(call.method().getBareMethodName())
+                            ? "-"
+                            : word(as(caller, call)));
+        }
+        for (Keys.Range range : EveryMethod.RANGES) {
+            for (Rpc call : EveryMethod.ofRange(range)) {
+                line(call.toString(), caller -> word(as(caller, call)));
+            }
+            WatchCreateRequest watch = WatchCreateRequest.newBuilder()
+                    .setKey(range.key())
+                    .setRangeEnd(range.end())
+                    .build();
+            line(Rpc.of(WatchGrpc.getWatchMethod(), watch).toString(), caller -> {
+                Answer first = FirstWatchResponse.of(server, watch, token(caller));
+                return first.isOk() ? word(first.message(WatchResponse.class).getCancelReason()) : word(first);
+            });
+        }
+        for (Rpc call : EveryMethod.harmless(Keys.utf8("k"))) {
+            line(call.toString(), caller -> word(as(caller, call)));
+        }
+        Rpc login = Rpc.of(
+                AuthGrpc.getAuthenticateMethod(),
+                AuthenticateRequest.newBuilder()
+                        .setName("no-role")
+                        .setPassword("p")
+                        .build());
+        Rpc addLearner = Rpc.of(
+                ClusterGrpc.getMemberAddMethod(),
+                MemberAddRequest.newBuilder()
+                        .addPeerURLs("http://127.0.0.1:1")
+                        .setIsLearner(true)
+                        .build());
+        Rpc disable = Rpc.of(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+        for (Rpc call : List.of(login, addLearner, disable)) {
+            line(call.toString(), caller -> word(as(caller, call)));
+        }
+        return String.join("\n", lines) + "\n";
+    }
+
+    private void line(String call, Function<String, String> answer) {
+        add(CALLERS.stream().map(answer).toList(), call);
+    }
+
+    private void add(List<String> cells, String call) {
+        List<String> all = new ArrayList<>(cells);
+        all.add(call);
+        lines.add(LINE.formatted(all.toArray()));
+    }
+
+    private static String word(Answer answer) {
+        return word(answer.isOk() ? "" : answer.code() + " " + answer.text());
+    }
+
+    /** Who is let through may still be refused for what he asks: that is "let in" too. */
+    private static String word(String refusal) {
+        if (refusal.contains("user name is empty")) {
+            return "no-user";
+        }
+        if (refusal.contains("invalid auth token")) {
+            return "bad-token";
+        }
+        if (refusal.contains("permission denied")) {
+            return "denied";
+        }
+        return refusal.isEmpty() ? "ok" : "let-in";
+    }
+
+    private Answer as(String caller, Rpc call) {
+        String token = token(caller);
+        return (token.isEmpty() ? call : call.withMetadata("token", token))
+                .on(server)
+                .join();
+    }
+
+    private String token(String caller) {
+        Instant now = Instant.now();
+        return switch (caller) {
+            case "nobody" -> "";
+            case "garbage" -> AuthRun.GARBAGE;
+            case "expired" -> signed(ADMIN, authRevision(), now.minus(Duration.ofHours(1)));
+            default -> signed(caller, authRevision(), now);
+        };
+    }
+
+    /** Some of the calls change it. */
+    private long authRevision() {
+        return Rpc.of(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance())
+                .withMetadata("token", signed(ADMIN, Integer.MAX_VALUE, Instant.now()))
+                .on(server)
+                .join()
+                .message(AuthStatusResponse.class)
+                .getAuthRevision();
+    }
+
+    private String signed(String user, long authRevision, Instant when) {
+        try {
+            return new TokenOptions(Duration::parse)
+                    .tokens(new AuthConfig(tokenOptions, Duration.ZERO, 4), System::nanoTime, () -> when)
+                    .issue(user, authRevision);
+        } catch (TokenOptions.InvalidOptionsException invalid) {
+            throw new AssertionError(invalid);
+        }
+    }
+
+    private void enableWithUsers() {
+        for (String user : List.of("root", "no-role", "other-keys", ADMIN)) {
+            must(
+                    AuthGrpc.getUserAddMethod(),
+                    AuthUserAddRequest.newBuilder().setName(user).setPassword("p"));
+        }
+        must(AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName("m"));
+        must(
+                AuthGrpc.getRoleGrantPermissionMethod(),
+                AuthRoleGrantPermissionRequest.newBuilder()
+                        .setName("m")
+                        .setPerm(Permission.newBuilder()
+                                .setPermType(Permission.Type.READWRITE)
+                                .setKey(Keys.utf8("m"))
+                                .setRangeEnd(Keys.utf8("n"))));
+        grant("other-keys", "m");
+        grant(ADMIN, "root");
+        grant("root", "root");
+        must(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.newBuilder());
+    }
+
+    private void grant(String user, String role) {
+        must(
+                AuthGrpc.getUserGrantRoleMethod(),
+                AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role));
+    }
+
+    private void must(MethodDescriptor<?, ?> method, Message.Builder request) {
+        Answer answer = Rpc.of(method, request.build()).on(server).join();
+        if (!answer.isOk()) {
+            throw new AssertionError(method.getFullMethodName() + ": " + answer);
+        }
+    }
+}

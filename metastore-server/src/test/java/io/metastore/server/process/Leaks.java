@@ -1,0 +1,52 @@
+package io.metastore.server.process;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** What a member has given away that it should have kept to itself; each is a line for a reader. */
+final class Leaks {
+    /** What is secret by its form: a private key, a hash of bcrypt, a JWT, a simple token. */
+    private static final Pattern SECRET = Pattern.compile("PRIVATE KEY-----|\\$2[aby]\\$\\d\\d\\$[./A-Za-z0-9]{53}"
+            + "|eyJ[\\w-]+\\.eyJ|(?<![\\w.])[A-Za-z]{16}\\.\\d+(?![\\w.])");
+
+    private Leaks() {}
+
+    static List<String> inLog(String log) {
+        Matcher secrets = SECRET.matcher(log);
+        return secrets.results()
+                .map(found -> "in the log: " + log.substring(Math.max(0, found.start() - 80), found.end()))
+                .toList();
+    }
+
+    /** Nobody else may enter it; so the modes of what is in it open nothing. */
+    static List<String> byMode(Path dataDir) {
+        try {
+            String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(dataDir));
+            return mode.endsWith("------") ? List.of() : List.of(dataDir + " is " + mode);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    /** The files that hold one of these words. Nothing may write to them meanwhile. */
+    static List<String> inFiles(Path directory, List<String> words) throws IOException {
+        List<String> found = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                String bytes = Files.readString(file, ISO_8859_1);
+                words.stream().filter(bytes::contains).forEach(word -> found.add(word + " in " + file));
+            }
+        }
+        return found;
+    }
+}

@@ -4,6 +4,8 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.KvEngine;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
@@ -32,7 +34,7 @@ final class KvHasher {
 
     /** The HashKV of the revision under the compact revision. */
     int hashLive() {
-        return hash(hasLiveKeys());
+        return hash(liveKeys() > keysPutAgain());
     }
 
     /**
@@ -40,7 +42,7 @@ final class KvHasher {
      * before.
      */
     int hashCompaction() {
-        return hash(hasTombstoneAtRevision() || hasLiveKeys());
+        return hash(hasTombstoneAtRevision() || liveKeys() > 0);
     }
 
     /** A hash of all replicated buckets; what compaction may or may not have erased yet makes no difference. */
@@ -93,8 +95,34 @@ final class KvHasher {
         return superseded;
     }
 
-    private boolean hasLiveKeys() {
-        return new PublishedView(store, store.currentRevision(), revision).count(KeyRange.ALL) > 0;
+    private long liveKeys() {
+        return new PublishedView(store, store.currentRevision(), revision).count(KeyRange.ALL);
+    }
+
+    /**
+     * How many keys the revision deleted and then put. They live, but etcd does not count them among what it keeps: it looks no
+     * further than to their tombstones ({@code keyIndex.doCompact}).
+     */
+    private int keysPutAgain() {
+        // The puts first, of which a request has few; it may delete millions.
+        Map<Key, Long> subOfPut = new HashMap<>();
+        try (HistoryCursor cursor = store.history().walk(revision, 0, revision)) {
+            while (cursor.next() && store.isStill(content)) {
+                if (!cursor.record().tombstone()) {
+                    subOfPut.put(cursor.change().key(), cursor.sub());
+                }
+            }
+        }
+        int again = 0;
+        try (HistoryCursor cursor = store.history().walk(revision, 0, revision)) {
+            while (cursor.next() && store.isStill(content)) {
+                if (cursor.record().tombstone()
+                        && subOfPut.getOrDefault(cursor.change().key(), -1L) > cursor.sub()) {
+                    again++;
+                }
+            }
+        }
+        return again;
     }
 
     private boolean hasTombstoneAtRevision() {

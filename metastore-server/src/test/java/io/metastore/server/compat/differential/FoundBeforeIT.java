@@ -19,6 +19,7 @@ import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.ElectionGrpc;
+import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaderRequest;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -93,18 +94,7 @@ class FoundBeforeIT {
                     -1,
                     run::fence);
         }
-        run.call(Rpc.of(
-                KVGrpc.getTxnMethod(),
-                TxnRequest.newBuilder()
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                                        .setKey(Keys.utf8("k0"))
-                                        .setRangeEnd(Keys.ZERO)))
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestPut(PutRequest.newBuilder()
-                                        .setKey(Keys.utf8("k1"))
-                                        .setValue(Keys.utf8("new"))))
-                        .build()));
+        run.call(Rpc.of(KVGrpc.getTxnMethod(), deleteFromK0AndPut(putOf("k1", "new"))));
         watches.create(
                 WatchCreateRequest.newBuilder()
                         .setKey(Keys.utf8("k1"))
@@ -115,6 +105,23 @@ class FoundBeforeIT {
                 run::fence);
 
         watches.close(run.fence());
+    }
+
+    /** Where no key is kept etcd's hash leaves out nothing of what a compaction has left, and it counts such a key as none. */
+    @ParameterizedTest
+    @ValueSource(strings = {"k1", "new"})
+    void hashOfARevisionThatDeletesAllAndPutsAKey(String key) {
+        put("k1", "old");
+        put("k2", "old");
+        run.call(Rpc.of(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build()));
+        run.call(Rpc.of(KVGrpc.getTxnMethod(), deleteFromK0AndPut(putOf(key, "new"))));
+        put("k3", "later");
+
+        run.call(Rpc.of(
+                MaintenanceGrpc.getHashKVMethod(),
+                HashKVRequest.newBuilder().setRevision(4).build()));
     }
 
     @Test
@@ -213,15 +220,8 @@ class FoundBeforeIT {
     void putThatKeepsWhatTheSameTxnDeletedDoesNoHarm(String option) {
         put("k1", "old");
         PutRequest.Builder put = PutRequest.newBuilder().setKey(Keys.utf8("k1"));
-        TxnRequest txn = TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                                .setKey(Keys.utf8("k0"))
-                                .setRangeEnd(Keys.ZERO)))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(
-                                "ignore_value".equals(option) ? put.setIgnoreValue(true) : put.setIgnoreLease(true)))
-                .build();
+        TxnRequest txn =
+                deleteFromK0AndPut("ignore_value".equals(option) ? put.setIgnoreValue(true) : put.setIgnoreLease(true));
 
         Answer answer = Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
 
@@ -240,15 +240,7 @@ class FoundBeforeIT {
     @Test
     void keyPutAgainInTheRevisionThatDeletedItOutlivesACompactionToIt() {
         put("k1", "old");
-        TxnRequest txn = TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                                .setKey(Keys.utf8("k0"))
-                                .setRangeEnd(Keys.ZERO)))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(
-                                PutRequest.newBuilder().setKey(Keys.utf8("k1")).setValue(Keys.utf8("new"))))
-                .build();
+        TxnRequest txn = deleteFromK0AndPut(putOf("k1", "new"));
         Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
         CompactionRequest compaction =
                 CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build();
@@ -266,12 +258,21 @@ class FoundBeforeIT {
     }
 
     private void put(String key, String value) {
-        run.call(Rpc.of(
-                KVGrpc.getPutMethod(),
-                PutRequest.newBuilder()
-                        .setKey(Keys.utf8(key))
-                        .setValue(Keys.utf8(value))
-                        .build()));
+        run.call(Rpc.of(KVGrpc.getPutMethod(), putOf(key, value).build()));
+    }
+
+    private static PutRequest.Builder putOf(String key, String value) {
+        return PutRequest.newBuilder().setKey(Keys.utf8(key)).setValue(Keys.utf8(value));
+    }
+
+    private static TxnRequest deleteFromK0AndPut(PutRequest.Builder put) {
+        return TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
+                                .setKey(Keys.utf8("k0"))
+                                .setRangeEnd(Keys.ZERO)))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                .build();
     }
 
     private static void closeQuietly(AutoCloseable each) {

@@ -22,19 +22,30 @@ public final class ModelHash {
     /** Of the newest revision, with the compact revision, -1 if never compacted. */
     public static int of(EventLog log, long compactRevision) {
         Set<Event> keep = newestAlive(log);
+        boolean keepsAny = keepsAny(log, keep);
         CRC32C crc = new CRC32C();
         crc.update("key".getBytes(StandardCharsets.US_ASCII));
         log.byRevision().forEach((revision, events) -> {
             for (int sub = 0; sub < events.size(); sub++) {
                 Event event = events.get(sub);
                 boolean tombstone = event.getType() == Event.EventType.DELETE;
-                boolean erased = !keep.isEmpty() && revision <= compactRevision && !keep.contains(event);
+                boolean erased = keepsAny && revision <= compactRevision && !keep.contains(event);
                 if (!erased && !(tombstone && revision == compactRevision)) {
                     feed(crc, revision, sub, tombstone, event.getKv());
                 }
             }
         });
         return (int) crc.getValue();
+    }
+
+    /** A key that the newest revision deleted and put again does not count. */
+    private static boolean keepsAny(EventLog log, Set<Event> keep) {
+        Set<ByteString> keys = new HashSet<>();
+        keep.forEach(event -> keys.add(event.getKv().getKey()));
+        log.byRevision().values().stream().reduce((older, newer) -> newer).orElse(List.of()).stream()
+                .filter(event -> event.getType() == Event.EventType.DELETE)
+                .forEach(event -> keys.remove(event.getKv().getKey()));
+        return !keys.isEmpty();
     }
 
     /** No two events are equal: of two changes of a key in one revision the versions differ. */

@@ -34,6 +34,7 @@ public final class ServerProcess implements AutoCloseable {
     private final CountDownLatch ready = new CountDownLatch(1);
     private volatile long readyNanos;
     private boolean frozen;
+    private boolean toldToEnd;
 
     /** Starts it; {@link #awaitReady} tells when it serves. */
     public ServerProcess(Contender contender, Path dir, Seat seat, long quotaBytes) throws IOException {
@@ -114,6 +115,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Ends it as a crash would, and returns when it is gone. */
     void kill() {
+        toldToEnd = true;
         process.destroyForcibly();
         awaitEnd();
     }
@@ -196,11 +198,16 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
+    /** Of one that has ended by itself it says how: its clients saw no more than a refusal, and its files are about to go. */
     @Override
     public void close() {
         if (process.isAlive()) {
             thaw();
+        } else if (!toldToEnd) {
+            Arena.progress("%s %d ended by itself with %d, its output ends: %s"
+                    .formatted(contender.name(), pid(), process.exitValue(), tail()));
         }
+        toldToEnd = true;
         process.destroy();
         awaitEnd();
     }

@@ -1,8 +1,11 @@
 package io.metastore.bench.arena;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -94,6 +97,28 @@ class ServerProcessTest {
                     .hasMessageContaining("did not get ready")
                     .hasMessageContaining("unknown flag");
         }
+    }
+
+    @Test
+    void ofOneThatEndedByItselfItIsToldHow() throws Exception {
+        Contender dying = contender("echo 'out of memory'; exit 3");
+        ServerProcess server = new ServerProcess(dying, dir.resolve("c"), Seat.alone(Ports.free()), 1 << 20);
+        assertThatThrownBy(server::awaitReady).isInstanceOf(IllegalStateException.class);
+        while (server.isAlive()) {
+            Thread.onSpinWait();
+        }
+
+        ByteArrayOutputStream told = new ByteArrayOutputStream();
+        PrintStream before = System.err;
+        System.setErr(new PrintStream(told, true, UTF_8));
+        try {
+            server.close();
+            server.close();
+        } finally {
+            System.setErr(before);
+        }
+
+        assertThat(told.toString(UTF_8)).containsOnlyOnce("ended by itself with 3, its output ends: out of memory");
     }
 
     @Test

@@ -70,8 +70,14 @@
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <!-- Tagged tests that take minutes run by profile only. -->
     <test.excludedGroups>slow</test.excludedGroups>
-    <!-- Runs that were asked to be longer need more. -->
-    <test.itSeconds>900</test.itSeconds>
+    <!--
+      For all tests of a module together, against one that hangs: three times what they take on two slow cores. Runs that were
+      asked to be longer need more.
+    -->
+    <test.seconds>1500</test.seconds>
+    <test.itSeconds>2700</test.itSeconds>
+    <!-- For integration tests and their members. Most live for seconds, in which the optimizing compiler takes more than it gives. -->
+    <test.itCompiler>-XX:TieredStopAtLevel=1</test.itCompiler>
     <test.itHeap>1g</test.itHeap>
     <xchart.version>4.0.3</xchart.version>
   </properties>
@@ -416,7 +422,7 @@
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <argLine>@{argLine} -ea -Xmx1g</argLine>
-            <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -426,7 +432,7 @@
           <version>3.5.4</version>
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
-            <argLine>@{argLine} -ea -Xmx${test.itHeap}</argLine>
+            <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.itCompiler} -Dmetastore.java.opts=${test.itCompiler}</argLine>
             <forkedProcessTimeoutInSeconds>${test.itSeconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <!-- Two classes at a time: they mostly wait for processes. A class that measures how others are served says @Isolated. -->

@@ -351,6 +351,7 @@
       </activation>
       <properties>
         <test.excludedGroups>nothing</test.excludedGroups>
+        <test.itCompiler/>
       </properties>
     </profile>
   </profiles>

@@ -20,6 +20,8 @@ public final class Binaries {
     /** The name of the packaged server as a {@link Program}. */
     static final String OURS = "metastore";
 
+    private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
+
     private Binaries() {}
 
     /** The real etcd, of the release that we claim to speak. */
@@ -53,7 +55,7 @@ public final class Binaries {
         return etcdTool("etcdutl");
     }
 
-    /** The packaged server, started as etcd is. */
+    /** The packaged server, started as etcd is; with the options for its JVM that the setting METASTORE_JAVA_OPTS has. */
     public static Program metastore() {
         Path home =
                 Path.of(setting("METASTORE_HOME").orElse("target/metastore")).toAbsolutePath();
@@ -62,7 +64,10 @@ public final class Binaries {
                 Files.isExecutable(launcher),
                 "no packaged server: %s is missing (`mvn -DskipTests package`, or set METASTORE_HOME)"
                         .formatted(launcher));
-        return Program.of(OURS, launcher);
+        Program server = Program.of(OURS, launcher);
+        return setting(JAVA_OPTIONS)
+                .map(options -> server.withEnvironment(JAVA_OPTIONS, options))
+                .orElse(server);
     }
 
     /** A tool of the operating system that a fault needs. */

@@ -5,7 +5,9 @@ import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.KvEngine;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
@@ -60,19 +62,20 @@ final class KvHasher {
         return (int) crc.getValue();
     }
 
-    /** @param keepsAny without anything to keep, etcd leaves nothing out */
+    /**
+     * @param keepsAny without anything to keep, etcd hashes all that it has. That is taken to be what the last compaction leaves, also
+     *     where it is still erasing: else members with equal content could tell different hashes
+     */
     private int hash(boolean keepsAny) {
-        RevisionSet superseded = keepsAny ? supersededBelowMark() : new RevisionSet();
+        RevisionSet superseded = supersededBelowMark(keepsAny ? revision : compacted);
         crc.update(SEED);
         try (HistoryCursor cursor = store.history().walk(0, 0, revision)) {
             while (cursor.next() && store.isStill(content)) {
                 byte[] stored = cursor.stored();
                 Entry record = Entry.decode(stored, stored.length);
-                boolean isErasable = keepsAny
-                        && record.main() <= compacted
+                boolean isErasable = record.main() <= compacted
                         && (record.tombstone() || superseded.contains(record.main(), record.sub()));
-                boolean isTombstoneAtMark = record.tombstone() && record.main() == compacted;
-                if (!isErasable && !isTombstoneAtMark) {
+                if (!isErasable) {
                     update(cursor.revisionKey(), record, stored);
                 }
             }
@@ -80,10 +83,11 @@ final class KvHasher {
         return (int) crc.getValue();
     }
 
-    private RevisionSet supersededBelowMark() {
+    /** @param upTo the last revision whose changes count */
+    private RevisionSet supersededBelowMark(long upTo) {
         RevisionSet superseded = new RevisionSet();
         if (compacted > 0) {
-            try (HistoryCursor cursor = store.history().walk(0, 0, revision)) {
+            try (HistoryCursor cursor = store.history().walk(0, 0, upTo)) {
                 while (cursor.next() && store.isStill(content)) {
                     Entry record = cursor.record();
                     if (record.supersedes() && record.supersededMain() <= compacted) {
@@ -100,7 +104,7 @@ final class KvHasher {
     }
 
     /**
-     * How many keys the revision deleted and then put. They live, but etcd does not count them among what it keeps: it looks no
+     * How many keys the revision deleted and then put for good. They live, but etcd does not count them among what it keeps: it looks no
      * further than to their tombstones ({@code keyIndex.doCompact}).
      */
     private int keysPutAgain() {
@@ -113,16 +117,20 @@ final class KvHasher {
                 }
             }
         }
-        int again = 0;
+        Set<Key> again = new HashSet<>();
         try (HistoryCursor cursor = store.history().walk(revision, 0, revision)) {
             while (cursor.next() && store.isStill(content)) {
-                if (cursor.record().tombstone()
-                        && subOfPut.getOrDefault(cursor.change().key(), -1L) > cursor.sub()) {
-                    again++;
+                if (cursor.record().tombstone()) {
+                    Key key = cursor.change().key();
+                    if (subOfPut.getOrDefault(key, -1L) > cursor.sub()) {
+                        again.add(key);
+                    } else {
+                        again.remove(key);
+                    }
                 }
             }
         }
-        return again;
+        return again.size();
     }
 
     private boolean hasTombstoneAtRevision() {

@@ -126,6 +126,21 @@ class HashKvTest {
         assertThat(store.mvcc.hash()).isNotEqualTo(before);
     }
 
+    @Test
+    void theHashOfNoKeysDoesNotDependOnHowFarErasingGot() {
+        store.put("a", "1");
+        store.put("a", "2");
+        store.put("b", "1");
+        store.delete("b");
+        store.compact(store.put("c", "1"));
+        store.deleteRange("a", "z");
+        String before = store.hash(0);
+
+        store.erase();
+
+        assertThat(store.hash(0)).isEqualTo(before);
+    }
+
     private List<String> hashesOfCycles(boolean lastRevision) {
         List<String> hashes = new ArrayList<>();
         long total = 1210;

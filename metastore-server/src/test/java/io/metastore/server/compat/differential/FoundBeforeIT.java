@@ -125,6 +125,21 @@ class FoundBeforeIT {
     }
 
     @Test
+    void hashOfARevisionThatDeletesAKeyPutsItAndDeletesItAgain() {
+        put("a", "stays");
+        put("k1", "old");
+        run.call(Rpc.of(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build()));
+        TxnRequest txn = deleteFromK0AndPut(putOf("k1", "new"));
+        run.call(Rpc.of(
+                KVGrpc.getTxnMethod(),
+                txn.toBuilder().addSuccess(txn.getSuccess(0)).build()));
+
+        run.call(Rpc.of(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()));
+    }
+
+    @Test
     void streamWithANegativeLimitComesInOneMessage() {
         for (int i = 0; i < 30; i++) {
             put("k%02d".formatted(i), "v");

@@ -21,16 +21,15 @@ public final class ModelHash {
 
     /** Of the newest revision, with the compact revision, -1 if never compacted. */
     public static int of(EventLog log, long compactRevision) {
-        Set<Event> keep = newestAlive(log);
-        boolean keepsAny = keepsAny(log, keep);
+        Set<Event> alive = newestAlive(log, Long.MAX_VALUE);
+        Set<Event> keep = keepsAny(log, alive) ? alive : newestAlive(log, compactRevision);
         CRC32C crc = new CRC32C();
         crc.update("key".getBytes(StandardCharsets.US_ASCII));
         log.byRevision().forEach((revision, events) -> {
             for (int sub = 0; sub < events.size(); sub++) {
                 Event event = events.get(sub);
                 boolean tombstone = event.getType() == Event.EventType.DELETE;
-                boolean erased = keepsAny && revision <= compactRevision && !keep.contains(event);
-                if (!erased && !(tombstone && revision == compactRevision)) {
+                if (revision > compactRevision || keep.contains(event)) {
                     feed(crc, revision, sub, tombstone, event.getKv());
                 }
             }
@@ -49,13 +48,13 @@ public final class ModelHash {
     }
 
     /** No two events are equal: of two changes of a key in one revision the versions differ. */
-    private static Set<Event> newestAlive(EventLog log) {
+    private static Set<Event> newestAlive(EventLog log, long atRevision) {
         Map<ByteString, Event> newest = new HashMap<>();
-        for (List<Event> events : log.byRevision().values()) {
-            for (Event event : events) {
-                newest.put(event.getKv().getKey(), event);
+        log.byRevision().forEach((revision, events) -> {
+            if (revision <= atRevision) {
+                events.forEach(event -> newest.put(event.getKv().getKey(), event));
             }
-        }
+        });
         newest.values().removeIf(event -> event.getType() == Event.EventType.DELETE);
         return new HashSet<>(newest.values());
     }

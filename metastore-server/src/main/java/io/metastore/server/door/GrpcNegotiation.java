@@ -22,9 +22,17 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
     public static final Attributes.Key<String> COMMON_NAME = Attributes.Key.create("metastore-common-name");
 
     private final FirstBytes.Offer offer;
+    private final @Nullable AddressBudget calls;
 
+    /** For connections whose calls are bounded otherwise. */
     public GrpcNegotiation(FirstBytes.Offer offer) {
+        this(offer, null);
+    }
+
+    /** @param calls memory for the open calls of all connections; a connection whose calls find no room in it is closed */
+    public GrpcNegotiation(FirstBytes.Offer offer, @Nullable AddressBudget calls) {
         this.offer = offer;
+        this.calls = calls;
     }
 
     @Override
@@ -32,7 +40,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
         return new FirstBytes(offer, (context, session, commonName) -> takeOver(handler, context, session, commonName));
     }
 
-    private static void takeOver(
+    private void takeOver(
             GrpcHttp2ConnectionHandler handler,
             ChannelHandlerContext context,
             @Nullable SSLSession session,
@@ -50,6 +58,9 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
             attributes.set(COMMON_NAME, commonName);
         }
         channel.pipeline().addBefore(context.name(), null, new JoinedWrites());
+        if (calls != null) {
+            channel.pipeline().addBefore(context.name(), null, OpenCalls.of(channel, handler, calls, offer.rejected()));
+        }
         channel.pipeline().replace(context.name(), null, handler);
         handler.handleProtocolNegotiationCompleted(attributes.build(), null);
     }

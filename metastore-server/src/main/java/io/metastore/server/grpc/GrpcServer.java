@@ -9,6 +9,7 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
+import io.metastore.server.door.AddressBudget;
 import io.metastore.server.door.AddressLimit;
 import io.metastore.server.door.ConnectionLimit;
 import io.metastore.server.door.ConnectionShare;
@@ -156,7 +157,8 @@ public final class GrpcServer implements AutoCloseable {
                 connections,
                 new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
-                new RequestBudget(Math.max(4L * settings.maxInboundMessageBytes(), settings.requestBytes())));
+                new RequestBudget(Math.max(4L * settings.maxInboundMessageBytes(), settings.requestBytes())),
+                new AddressBudget(Runtime.getRuntime().maxMemory() / 2));
         GrpcServer server;
         try {
             List<SocketAddress> bound = new ArrayList<>();
@@ -191,7 +193,8 @@ public final class GrpcServer implements AutoCloseable {
             FirstBytes.Offer offer,
             Sockets sockets) {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
-                        socket.address(), InternalNettyServerCredentials.create(new GrpcNegotiation(offer)))
+                        socket.address(),
+                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer, sockets.calls)))
                 .bossEventLoopGroup(sockets.acceptLoop)
                 .workerEventLoopGroup(sockets.loops)
                 .channelFactory(sockets.channels(socket))
@@ -273,7 +276,8 @@ public final class GrpcServer implements AutoCloseable {
             AcceptedConnections connections,
             AddressLimit perAddress,
             ConnectionLimit limit,
-            RequestBudget requests) {
+            RequestBudget requests,
+            AddressBudget calls) {
         ChannelFactory<ServerChannel> channels(ListenSocket socket) {
             return () -> {
                 ServerChannel channel = socket.channels().newChannel();

@@ -6,28 +6,20 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
+import io.metastore.server.door.AddressBudget;
 
 /**
  * Memory for requests, from their first bytes until their calls have ended, of all connections together: gRPC takes in what is
- * sent of a message, of any number of calls, and whoever sends it may take his time. What does not fit is refused. The calls of
- * one address have no more than is left for all others, so that nobody takes all the room. Any thread.
+ * sent of a message, of any number of calls, and whoever sends it may take his time. What does not fit is refused. Any thread.
  */
 final class RequestBudget extends ServerStreamTracer.Factory {
     /** What is smaller is not counted. */
     private static final int LEAST_BYTES = 4 << 10;
 
-    private final long maxBytes;
-    private final AtomicLong held = new AtomicLong();
-    private final Map<Object, Long> heldByAddress = new ConcurrentHashMap<>();
+    private final AddressBudget budget;
 
     RequestBudget(long maxBytes) {
-        this.maxBytes = maxBytes;
+        this.budget = new AddressBudget(maxBytes);
     }
 
     @Override
@@ -74,11 +66,11 @@ final class RequestBudget extends ServerStreamTracer.Factory {
 
         private void hold(long now) {
             long more = counted(now) - counted(bytes);
-            if (more > 0 && !take(addressOf(connection), more)) {
+            if (more > 0 && !budget.take(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), more)) {
                 throw EtcdError.TOO_MANY_REQUESTS.status().asRuntimeException();
             }
             if (more < 0) {
-                give(addressOf(connection), -more);
+                budget.give(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), -more);
             }
             bytes = now;
         }
@@ -86,28 +78,5 @@ final class RequestBudget extends ServerStreamTracer.Factory {
 
     private static long counted(long bytes) {
         return bytes < LEAST_BYTES ? 0 : bytes;
-    }
-
-    /** All who come by a Unix domain socket have one. */
-    private static Object addressOf(Attributes connection) {
-        SocketAddress remote = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        InetAddress ip = remote instanceof InetSocketAddress inet ? inet.getAddress() : null;
-        return ip == null ? "" : ip;
-    }
-
-    private boolean take(Object address, long bytes) {
-        long all = held.addAndGet(bytes);
-        long its = heldByAddress.merge(address, bytes, Long::sum);
-        if (its <= maxBytes - all) {
-            return true;
-        }
-        give(address, bytes);
-        return false;
-    }
-
-    private void give(Object address, long bytes) {
-        held.addAndGet(-bytes);
-        heldByAddress.merge(address, -bytes, Long::sum);
-        heldByAddress.remove(address, 0L);
     }
 }

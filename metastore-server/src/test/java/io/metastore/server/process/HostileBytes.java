@@ -96,6 +96,16 @@ final class HostileBytes {
         return http2(all.toByteArray());
     }
 
+    /** Streams of watches that are begun, and no more. */
+    static byte[] openCalls(int calls) {
+        byte[] headers = headers("/etcdserverpb.Watch/Watch");
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        for (int i = 0; i < calls; i++) {
+            all.writeBytes(frame(HEADERS, END_HEADERS, 2 * i + 1, headers));
+        }
+        return http2(all.toByteArray());
+    }
+
     /** Each announces 6 MB, of which the last does not come. */
     static byte[] unfinishedPuts(int calls) {
         byte[] headers = headers("/etcdserverpb.KV/Put");

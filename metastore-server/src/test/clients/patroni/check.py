@@ -97,10 +97,14 @@ class Node:
 
     def leads(self):
         state = self.state()
-        return state.get("role") == "primary" and state.get("state") == "running"
+        return state.get("role") in ("primary", "master") and state.get("state") == "running"
 
     def streams(self):
-        return self.state().get("role") == "replica" and self.state().get("replication_state") == "streaming"
+        # PostgreSQL is asked, as Patroni 3.0.2 does not tell.
+        try:
+            return self.state().get("role") == "replica" and self.sql("SELECT status FROM pg_stat_wal_receiver") == [("streaming",)]
+        except psycopg2.Error:
+            return False
 
     def timeline(self):
         return self.sql("SELECT timeline_id FROM pg_control_checkpoint()")[0][0]

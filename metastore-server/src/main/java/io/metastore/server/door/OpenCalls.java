@@ -20,7 +20,7 @@ import java.net.SocketAddress;
  * <p>Some calls are free, so a client with few is served whatever others hold. Confined to the connection's event loop.
  */
 final class OpenCalls extends ChannelInboundHandlerAdapter {
-    /** What a call may come to, with all the headers that it may have. Most take a tenth. */
+    /** The 16 KiB of headers that a call may have, and an estimate of the rest. */
     static final int CALL_BYTES = 20 << 10;
     /** So many are free, and room is taken for as many at a time: for each alone the loops would contend for the budget. */
     static final int CALLS_TOGETHER = 32;

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the operator of connections that were closed before they said anything, or for what they asked: a line a second at most, since anybody can
- * make them (etcd: server/embed/config_logging.go).
+ * Tells the operator of connections that were closed before they said anything, or for what they asked: a line a second at
+ * most, since anybody can make them (etcd: server/embed/config_logging.go).
  */
 public final class RejectedConnections {
     private static final Logger LOG = LoggerFactory.getLogger(RejectedConnections.class);

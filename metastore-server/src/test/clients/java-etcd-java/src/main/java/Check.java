@@ -36,7 +36,7 @@ public final class Check {
     public static void main(String[] args) {
         Thread late = new Thread(() -> {
             try {
-                Thread.sleep(120_000);
+                Thread.sleep(120_000); // the limit of the whole check
                 fail(new AssertionError("not within 120 s"));
             } catch (InterruptedException e) {
                 // the run has ended
@@ -159,7 +159,7 @@ public final class Check {
 
         try (PersistentLease kept = leases.maintain().minTtl(5).keepAliveFreq(4).start()) {
             kv.put(key("kept"), bs("x"), kept.get(10, TimeUnit.SECONDS)).sync();
-            Thread.sleep(11_000);
+            Thread.sleep(11_000); // twice its TTL: only renewals keep it
             same(kept.getState(), LeaseState.ACTIVE);
             same(kv.get(key("kept")).sync().getCount(), 1L);
         }
@@ -180,7 +180,7 @@ public final class Check {
         long second = leases.grant(10).sync().getID();
         ByteString held = locks.lock(key("lock")).withLease(first).sync().getKey();
         var waits = locks.lock(key("lock")).withLease(second).async();
-        Thread.sleep(300);
+        Thread.sleep(300); // time for a lock that is wrongly given
         same(waits.isDone(), false);
         locks.unlock(held).sync();
         locks.unlock(waits.get(10, TimeUnit.SECONDS).getKey()).sync();
@@ -253,7 +253,7 @@ public final class Check {
             if (System.nanoTime() > end) {
                 throw new AssertionError("not within 30 s");
             }
-            Thread.sleep(50);
+            Thread.sleep(50); // between two looks
         }
     }
 }

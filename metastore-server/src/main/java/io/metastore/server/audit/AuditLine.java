@@ -1,10 +1,12 @@
 package io.metastore.server.audit;
 
+import com.google.protobuf.ByteString;
 import io.metastore.server.metrics.StatusCodes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +60,7 @@ final class AuditLine {
      * @param tookMicros until it was answered
      */
     void write(AuditRecord record, long startMicros, long tookMicros) {
-        head(startMicros, record.origin.who(record.user), record.method);
+        line.raw(head(startMicros, record.origin.who(record.user), record.method));
         if (!record.event.isEmpty()) {
             line.raw(",\"event\":\"").raw(record.event).raw('"');
             if (record.event.equals("create") || record.event.equals("cancel")) {
@@ -74,10 +76,16 @@ final class AuditLine {
         if (!record.reason.isEmpty()) {
             line.raw(",\"reason\":").text(record.reason);
         }
-        end(record.revision, tookMicros, record.code);
+        line.raw(end(record.revision, tookMicros, record.code));
     }
 
-    private void head(long micros, byte[] who, String method) {
+    /** Lines as {@link #write} would make of this get, with each of these keys. */
+    GetLines ofGets(AuditRecord get, List<ByteString> keys, long startMicros, long tookMicros) {
+        return new GetLines(
+                head(startMicros, get.origin.who(get.user), get.method), keys, end(get.revision, tookMicros, get.code));
+    }
+
+    private LineBuffer head(long micros, byte[] who, String method) {
         if (micros != microsOfHead || who != whoOfHead || !method.equals(methodOfHead)) {
             cachedHead.truncate(0);
             cachedHead.shrinkTo(HEAD_BYTES);
@@ -86,10 +94,10 @@ final class AuditLine {
             whoOfHead = who;
             methodOfHead = method;
         }
-        line.raw(cachedHead);
+        return cachedHead;
     }
 
-    private void end(long revision, long tookMicros, int code) {
+    private LineBuffer end(long revision, long tookMicros, int code) {
         if (revision != revisionOfEnd || tookMicros != tookMicrosOfEnd || code != codeOfEnd) {
             cachedEnd.truncate(0);
             cachedEnd.raw(",\"revision\":").number(revision);
@@ -98,7 +106,7 @@ final class AuditLine {
             tookMicrosOfEnd = tookMicros;
             codeOfEnd = code;
         }
-        line.raw(cachedEnd);
+        return cachedEnd;
     }
 
     /** Adds a line about lines that are missing before it. */

@@ -1,7 +1,9 @@
 package io.metastore.server.audit;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
 
 /** Whole lines on their way to the file. Belongs to whoever has taken it from {@link AuditPages}. */
 final class AuditPage {
@@ -16,24 +18,43 @@ final class AuditPage {
     private int beforeLast;
 
     /**
-     * Adds a line.
+     * Adds a line for each call that a record stands for, until the page is full. Returns how many, at least 1; if it throws there is
+     * none.
      *
-     * @param startMicros when the call began, in microseconds since 1970
-     * @param tookMicros until it was answered
+     * @param firstCall how many of them have their lines already
+     * @param startMicros when the calls began, in microseconds since 1970
+     * @param tookMicros until they were answered
      */
-    void add(AuditRecord record, long startMicros, long tookMicros) {
-        beforeLast = buffer.size();
-        boolean whole = false;
+    int add(AuditRecord record, int firstCall, long startMicros, long tookMicros) {
+        int before = buffer.size();
+        int added = 0;
         try {
-            lines.write(record, startMicros, tookMicros);
-            whole = true;
-            count++;
+            List<ByteString> keys = record.keysOfGets;
+            if (keys == null) {
+                beforeLast = before;
+                lines.write(record, startMicros, tookMicros);
+                added = 1;
+            } else {
+                added = add(lines.ofGets(record, keys.subList(firstCall, keys.size()), startMicros, tookMicros));
+            }
         } finally {
-            if (!whole) {
-                buffer.truncate(beforeLast);
+            if (added == 0) {
+                buffer.truncate(before);
                 buffer.shrinkTo(BYTES);
             }
         }
+        count += added;
+        return added;
+    }
+
+    private int add(GetLines gets) {
+        int added = 0;
+        do {
+            beforeLast = buffer.size();
+            gets.writeNext(buffer);
+            added++;
+        } while (gets.hasNext() && !isFull());
+        return added;
     }
 
     /** Takes the last line away, and the room that was made for it. */
@@ -56,6 +77,11 @@ final class AuditPage {
     /** How many lines there are. */
     int count() {
         return count;
+    }
+
+    /** Of its lines. */
+    int bytes() {
+        return buffer.size();
     }
 
     void writeTo(OutputStream file) throws IOException {

@@ -1,12 +1,10 @@
 package io.metastore.server.audit;
 
-import com.google.protobuf.ByteString;
 import io.metastore.server.metrics.StatusCodes;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +58,7 @@ final class AuditLine {
      * @param tookMicros until it was answered
      */
     void write(AuditRecord record, long startMicros, long tookMicros) {
-        line.raw(head(startMicros, record.origin.who(record.user), record.method));
+        head(startMicros, record.origin.who(record.user), record.method);
         if (!record.event.isEmpty()) {
             line.raw(",\"event\":\"").raw(record.event).raw('"');
             if (record.event.equals("create") || record.event.equals("cancel")) {
@@ -76,16 +74,10 @@ final class AuditLine {
         if (!record.reason.isEmpty()) {
             line.raw(",\"reason\":").text(record.reason);
         }
-        line.raw(end(record.revision, tookMicros, record.code));
+        end(record.revision, tookMicros, record.code);
     }
 
-    /** Lines as {@link #write} would make of this get, with each of these keys. */
-    GetLines ofGets(AuditRecord get, List<ByteString> keys, long startMicros, long tookMicros) {
-        return new GetLines(
-                head(startMicros, get.origin.who(get.user), get.method), keys, end(get.revision, tookMicros, get.code));
-    }
-
-    private LineBuffer head(long micros, byte[] who, String method) {
+    private void head(long micros, byte[] who, String method) {
         if (micros != microsOfHead || who != whoOfHead || !method.equals(methodOfHead)) {
             cachedHead.truncate(0);
             cachedHead.shrinkTo(HEAD_BYTES);
@@ -94,10 +86,10 @@ final class AuditLine {
             whoOfHead = who;
             methodOfHead = method;
         }
-        return cachedHead;
+        line.raw(cachedHead);
     }
 
-    private LineBuffer end(long revision, long tookMicros, int code) {
+    private void end(long revision, long tookMicros, int code) {
         if (revision != revisionOfEnd || tookMicros != tookMicrosOfEnd || code != codeOfEnd) {
             cachedEnd.truncate(0);
             cachedEnd.raw(",\"revision\":").number(revision);
@@ -106,7 +98,7 @@ final class AuditLine {
             tookMicrosOfEnd = tookMicros;
             codeOfEnd = code;
         }
-        return cachedEnd;
+        line.raw(cachedEnd);
     }
 
     /** Adds a line about lines that are missing before it. */

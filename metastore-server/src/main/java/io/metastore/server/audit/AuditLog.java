@@ -44,10 +44,6 @@ public final class AuditLog implements AutoCloseable {
      * its cache, from who serves requests, so it runs seldom; sooner only when half of the room for lines is taken.
      */
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
-    /** Under load it waits up to so long for a write to be large: much of what one costs is the same for any size. */
-    private static final long BUSY_POLL_NANOS = Duration.ofMillis(200).toNanos();
-    /** With less at a look there is no load. */
-    private static final long BUSY_BYTES = 256 << 10;
 
     /**
      * 4 MiB: all that comes between two looks at full load, so that no small rest is left. Single pages cost a processor four times as
@@ -218,40 +214,26 @@ public final class AuditLog implements AutoCloseable {
 
     /** Waits after each look, not only when it found nothing: under load there is always a line or two. */
     private void run() {
-        long pause = POLL_NANOS;
         while (!stopping) {
-            pause = nextPause(pause, writeAll());
-            LockSupport.parkNanos(pause);
+            writeAll();
+            LockSupport.parkNanos(POLL_NANOS);
         }
-        while (writeAll() > 0) {}
+        while (writeAll()) {}
         closeTarget();
     }
 
-    /** In nanoseconds: as long as it takes for most of one write's pages to fill, going by what came in the last. */
-    static long nextPause(long lastNanos, long bytesFound) {
-        if (bytesFound < BUSY_BYTES) {
-            return POLL_NANOS;
-        }
-        long toFill = lastNanos * ((long) PAGES_TOGETHER * AuditPage.BYTES * 3 / 4) / bytesFound;
-        return Math.max(POLL_NANOS, Math.min(BUSY_POLL_NANOS, toFill));
-    }
-
-    /** Writes what is there now, as far as it can be written. Returns how many bytes there were. */
-    private long writeAll() {
+    /** What is there now. False if there was nothing, or it cannot be written. */
+    private boolean writeAll() {
         if (isPausing()) {
-            return 0;
+            return false;
         }
         readClock();
         pages.collect(collected);
-        long found = 0;
-        for (AuditPage page : collected) {
-            found += page.bytes();
+        boolean any = false;
+        while (!isPausing() && writeNext()) {
+            any = true;
         }
-        boolean more = true;
-        while (more && !isPausing()) {
-            more = writeNext();
-        }
-        return found;
+        return any;
     }
 
     /** After a failure the writer waits before it tries again; what comes meanwhile waits while it fits. */

@@ -1,9 +1,7 @@
 package io.metastore.server.audit;
 
-import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.util.List;
 
 /** Whole lines on their way to the file. Belongs to whoever has taken it from {@link AuditPages}. */
 final class AuditPage {
@@ -18,43 +16,24 @@ final class AuditPage {
     private int beforeLast;
 
     /**
-     * Adds a line for each call that a record stands for, until the page is full. Returns how many, at least 1; if it throws there is
-     * none.
+     * Adds a line.
      *
-     * @param firstCall how many of them have their lines already
-     * @param startMicros when the calls began, in microseconds since 1970
-     * @param tookMicros until they were answered
+     * @param startMicros when the call began, in microseconds since 1970
+     * @param tookMicros until it was answered
      */
-    int add(AuditRecord record, int firstCall, long startMicros, long tookMicros) {
-        int before = buffer.size();
-        int added = 0;
+    void add(AuditRecord record, long startMicros, long tookMicros) {
+        beforeLast = buffer.size();
+        boolean whole = false;
         try {
-            List<ByteString> keys = record.keysOfGets;
-            if (keys == null) {
-                beforeLast = before;
-                lines.write(record, startMicros, tookMicros);
-                added = 1;
-            } else {
-                added = add(lines.ofGets(record, keys.subList(firstCall, keys.size()), startMicros, tookMicros));
-            }
+            lines.write(record, startMicros, tookMicros);
+            whole = true;
+            count++;
         } finally {
-            if (added == 0) {
-                buffer.truncate(before);
+            if (!whole) {
+                buffer.truncate(beforeLast);
                 buffer.shrinkTo(BYTES);
             }
         }
-        count += added;
-        return added;
-    }
-
-    private int add(GetLines gets) {
-        int added = 0;
-        do {
-            beforeLast = buffer.size();
-            gets.writeNext(buffer);
-            added++;
-        } while (gets.hasNext() && !isFull());
-        return added;
     }
 
     /** Takes the last line away, and the room that was made for it. */
@@ -77,11 +56,6 @@ final class AuditPage {
     /** How many lines there are. */
     int count() {
         return count;
-    }
-
-    /** Of its lines. */
-    int bytes() {
-        return buffer.size();
     }
 
     void writeTo(OutputStream file) throws IOException {

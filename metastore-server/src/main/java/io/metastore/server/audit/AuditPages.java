@@ -64,20 +64,15 @@ final class AuditPages {
         AuditPage page = null;
         try {
             for (AuditRecord record : records) {
-                int call = 0;
-                while (call < record.calls()) {
-                    if (page == null) {
-                        page = takeOrBegin(place);
-                    }
-                    int added = page == null ? 0 : add(page, record, call, endNanos, nanosAtZero);
-                    if (page == null || added == 0 || (page.extraBytes() > 0 && !mayGrow(page))) {
-                        missing++;
-                    }
-                    call += Math.max(1, added);
-                    if (page != null && page.isFull()) {
-                        full.add(page);
-                        page = null;
-                    }
+                if (page == null) {
+                    page = takeOrBegin(place);
+                }
+                if (page == null || !add(page, record, endNanos, nanosAtZero)) {
+                    missing++;
+                }
+                if (page != null && page.isFull()) {
+                    full.add(page);
+                    page = null;
                 }
             }
         } finally {
@@ -88,18 +83,17 @@ final class AuditPages {
         return missing;
     }
 
-    /** Returns how many lines were added: none if the record cannot be written. */
-    private static int add(AuditPage page, AuditRecord record, int firstCall, long endNanos, long nanosAtZero) {
+    private boolean add(AuditPage page, AuditRecord record, long endNanos, long nanosAtZero) {
         try {
-            return page.add(
+            page.add(
                     record,
-                    firstCall,
                     (nanosAtZero + record.startNanos) / NANOS_PER_MICRO,
                     (endNanos - record.startNanos) / NANOS_PER_MICRO);
         } catch (RuntimeException unwritable) {
             LOG.debug("audit record of {} cannot be written", record.method, unwritable);
-            return 0;
+            return false;
         }
+        return page.extraBytes() == 0 || mayGrow(page);
     }
 
     private @Nullable AuditPage takeOrBegin(int place) {

@@ -1,12 +1,10 @@
 package io.metastore.server.audit;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
@@ -36,10 +34,6 @@ public final class AuditRecord {
     long grantedLease;
 
     int code;
-
-    /** Where this stands for several {@link AlikeGets}: their keys, its own first. */
-    @Nullable
-    List<ByteString> keysOfGets;
 
     @SuppressWarnings("UnusedVariable") // read by its updater
     private volatile int ended;
@@ -112,11 +106,6 @@ public final class AuditRecord {
 
     public @Nullable MessageLite request() {
         return request;
-    }
-
-    /** How many calls this stands for. */
-    int calls() {
-        return keysOfGets == null ? 1 : keysOfGets.size();
     }
 
     /** The call is over; what comes later does not count. Never waits. */

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ObjLongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Calls that an event loop has ended in one turn, in which it serves what has come in, and the time that all of them have. Their
@@ -19,9 +18,6 @@ final class EndedCalls implements Runnable {
     private final Executor endOfTurn;
     private final ObjLongConsumer<List<AuditRecord>> lines;
     private List<AuditRecord> ended = new ArrayList<>();
-    private @Nullable AuditRecord last;
-    /** That {@link #ended} stand for. */
-    private int calls;
     /** Whether the end of a turn is waited for. */
     private boolean inTurn;
 
@@ -45,14 +41,11 @@ final class EndedCalls implements Runnable {
     }
 
     void add(AuditRecord record) {
-        if (last == null || !AlikeGets.join(last, record)) {
-            ended.add(record);
-            last = record;
-        }
+        ended.add(record);
         if (!inTurn) {
             beginTurn();
         }
-        if (++calls == MAX_CALLS || !inTurn) {
+        if (ended.size() == MAX_CALLS || !inTurn) {
             makeLines();
         }
     }
@@ -79,8 +72,6 @@ final class EndedCalls implements Runnable {
         if (!ended.isEmpty()) {
             List<AuditRecord> all = ended;
             ended = new ArrayList<>(all.size()); // turns are much alike
-            last = null;
-            calls = 0;
             nanos = System.nanoTime();
             lines.accept(all, nanos);
         }

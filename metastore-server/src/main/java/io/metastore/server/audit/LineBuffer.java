@@ -1,9 +1,6 @@
 package io.metastore.server.audit;
 
 import com.google.protobuf.ByteString;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -17,10 +14,6 @@ final class LineBuffer {
     private static final byte[] PAIRS = pairs();
     /** What stands in a quoted text as it is. */
     private static final boolean[] PLAIN = plain();
-
-    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
-    private static final long IN_EACH_BYTE = 0x0101010101010101L;
-    private static final long HIGH_BITS = 0x8080808080808080L;
 
     private byte[] bytes;
     private int size;
@@ -102,39 +95,10 @@ final class LineBuffer {
 
     /** All that another has. */
     LineBuffer raw(LineBuffer other) {
-        return raw(other, 0, other.size);
-    }
-
-    LineBuffer raw(LineBuffer other, int from, int to) {
-        room(to - from);
-        System.arraycopy(other.bytes, from, bytes, size, to - from);
-        size += to - from;
+        room(other.size);
+        System.arraycopy(other.bytes, 0, bytes, size, other.size);
+        size += other.size;
         return this;
-    }
-
-    /** Bytes as they are, which may be no JSON: see {@link #isPlain}. */
-    LineBuffer raw(ByteString octets) {
-        room(octets.size());
-        octets.copyTo(bytes, size);
-        size += octets.size();
-        return this;
-    }
-
-    /** Whether all that it has would stand in a quoted key as it is. */
-    boolean isPlain() {
-        // Eight bytes at a time. A high bit is set by a byte that is below a space, above a tilde, a quote or a
-        // backslash; only such a one carries to its neighbour.
-        long others = 0;
-        int at = 0;
-        for (; at <= size - Long.BYTES; at += Long.BYTES) {
-            long word = (long) WORDS.get(bytes, at);
-            others |= word | (word - ' ' * IN_EACH_BYTE) | (word + IN_EACH_BYTE);
-            others |= ((word ^ ('"' * IN_EACH_BYTE)) - IN_EACH_BYTE) | ((word ^ ('\\' * IN_EACH_BYTE)) - IN_EACH_BYTE);
-        }
-        while (at < size && PLAIN[bytes[at] & 0xff]) {
-            at++;
-        }
-        return at == size && (others & HIGH_BITS) == 0;
     }
 
     private void put(int octet) {

@@ -51,8 +51,6 @@ final class RequestDetail {
     /** So many ranges that a transaction reads are told, and as many that it writes: the one cannot hide the other. */
     static final int MAX_RANGES = 256;
 
-    static final String BEFORE_FIRST_KEY = ",\"keys\":[{\"key\":";
-
     private final LineBuffer line;
     private int ranges;
     private int reads;
@@ -246,7 +244,7 @@ final class RequestDetail {
     private void range(String operation, ByteString key, ByteString end) {
         ranges++;
         if (operation.isEmpty()) {
-            line.raw(ranges == 1 ? BEFORE_FIRST_KEY : ",{\"key\":");
+            line.raw(ranges == 1 ? ",\"keys\":[{\"key\":" : ",{\"key\":");
         } else {
             line.raw(ranges == 1 ? ",\"keys\":[{\"op\":\"" : ",{\"op\":\"")
                     .raw(operation)

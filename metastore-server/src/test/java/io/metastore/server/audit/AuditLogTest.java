@@ -143,18 +143,6 @@ class AuditLogTest {
     }
 
     @Test
-    void theWriterWaitsLongerOnlyWhileThatMakesItsWritesLarger() {
-        long least = Duration.ofMillis(50).toNanos();
-        long most = Duration.ofMillis(200).toNanos();
-        assertThat(AuditLog.nextPause(most, 100 << 10)).as("few lines").isEqualTo(least);
-        assertThat(AuditLog.nextPause(least, 600 << 10)).isEqualTo(most);
-        assertThat(AuditLog.nextPause(most, 6 << 20)).isStrictlyBetween(least, most);
-        assertThat(AuditLog.nextPause(least, 6 << 20))
-                .as("more than one write takes")
-                .isEqualTo(least);
-    }
-
-    @Test
     void noRequestIsHeldForItsLine() throws Exception {
         BlockedDisk disk = new BlockedDisk();
         try (AuditLog log = log(() -> disk)) {

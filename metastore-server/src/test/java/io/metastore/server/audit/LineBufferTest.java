@@ -2,15 +2,13 @@ package io.metastore.server.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is not left to the JDK: numbers, and finding bytes to escape. */
+/** Numbers, which are not written by the JDK. */
 @Timeout(20)
 class LineBufferTest {
     private static final int DIGITS_OF_A_LONG = 19;
@@ -29,25 +27,6 @@ class LineBufferTest {
         }
         for (long number : numbers) {
             assertThat(textOf(new LineBuffer(1).number(number))).isEqualTo(Long.toString(number));
-        }
-    }
-
-    @Test
-    void isPlainUnlessAKeyWouldHaveSomethingEscaped() {
-        int length = Long.BYTES * 2 + 3;
-        for (char around : " !#[]~".toCharArray()) {
-            for (int at = 0; at < length; at++) {
-                for (int octet = 0; octet < 1 << Byte.SIZE; octet++) {
-                    byte[] bytes = new byte[length];
-                    Arrays.fill(bytes, (byte) around);
-                    bytes[at] = (byte) octet;
-                    ByteString key = ByteString.copyFrom(bytes);
-                    boolean asItIs = new LineBuffer(1).key(key, length).size() == length + 2;
-                    assertThat(new LineBuffer(1).raw(key).isPlain())
-                            .as("%s", Arrays.toString(bytes))
-                            .isEqualTo(asItIs);
-                }
-            }
         }
     }
 

@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>DOWN, then CONNECTING once {@link #tick} finds an address to try, then UP when the other has found on both streams that
  * it is who was meant; back to DOWN when one ends. Calls are made only while UP. Answers come on the outbound loop.
+ *
+ * <p>The second stream is opened when the first was accepted, so an attempt in vain costs one connection. The proxy of etcd's
+ * tests passes none on any more after sixteen that have failed (etcd: pkg/proxy/server.go, errc).
  */
 final class PeerLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -75,13 +78,9 @@ final class PeerLink implements AutoCloseable {
     @GuardedBy("lock")
     private State state = State.DOWN;
 
-    /** The one for entries, then that for all else; none while DOWN. */
+    /** The one for entries, then, once it was accepted, that for all else; none while DOWN. */
     @GuardedBy("lock")
     private List<Outbound> streams = List.of();
-
-    /** On how many of them the other has answered. */
-    @GuardedBy("lock")
-    private int accepted;
 
     @GuardedBy("lock")
     private int attempts;
@@ -200,13 +199,8 @@ final class PeerLink implements AutoCloseable {
             URI url = urls.get(attempts++ % urls.size());
             state = State.CONNECTING;
             sinceNanos = nowNanos;
-            accepted = 0;
-            streams = List.of(new Outbound(url), new Outbound(url));
-            for (Outbound stream : streams) {
-                if (state == State.CONNECTING) { // else the first has ended here and now, and the other with it
-                    stream.start();
-                }
-            }
+            streams = List.of(new Outbound(url));
+            streams.get(0).start();
         }
     }
 
@@ -306,11 +300,16 @@ final class PeerLink implements AutoCloseable {
         @Override
         public void onHeaders(Metadata headers) {
             synchronized (lock) {
-                if (!streams.contains(this) || ++accepted < streams.size()) {
+                if (!streams.contains(this)) {
+                    return;
+                }
+                sinceNanos = System.nanoTime();
+                if (streams.size() == 1) {
+                    streams = List.of(this, new Outbound(url));
+                    streams.get(1).start();
                     return;
                 }
                 state = State.UP;
-                sinceNanos = System.nanoTime();
                 answeredNanos = sinceNanos;
                 attempts = 0;
                 lastRefusal = "";

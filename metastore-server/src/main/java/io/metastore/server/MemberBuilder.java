@@ -147,6 +147,7 @@ final class MemberBuilder {
                 commons.timer(),
                 wasRemoved,
                 formerLife));
+        ProposalService.refuseMeanwhile(peers);
         PeerHashes hashes = new PeerHashes(state, peers, commons.admin(), config.requestTimeout());
         if (config.corruptionChecks().atStart()) {
             InitialCheck.run(identity.memberId(), state, hashes);

@@ -30,10 +30,22 @@ public final class ProposalService implements PeerNetwork.Handler {
         peers.handle(METHOD, this);
     }
 
+    /**
+     * For the time until there is one. A member that led before its restart is still sent entries; told that nothing was done, their
+     * members send them to the next leader, and do not wait out their time.
+     */
+    public static void refuseMeanwhile(PeerNetwork peers) {
+        peers.handle(METHOD, (from, body, reply) -> refuse(reply));
+    }
+
+    private static void refuse(PeerTransport.Reply reply) {
+        reply.failed(new PeerException(PeerException.Kind.NOT_LEADER, "this member does not lead"));
+    }
+
     @Override
     public void handle(long from, byte[] body, PeerTransport.Reply reply) {
         if (!raft.leadership().self()) {
-            reply.failed(new PeerException(PeerException.Kind.NOT_LEADER, "this member does not lead"));
+            refuse(reply);
             return;
         }
         if (body.length > maxEntryBytes) {

@@ -7,6 +7,7 @@ import io.metastore.server.cluster.LeaderHandover;
 import io.metastore.server.cluster.Membership;
 import io.metastore.server.cluster.MembershipKeeper;
 import io.metastore.server.cluster.SelfPromotion;
+import io.metastore.server.cluster.UncalledLeader;
 import io.metastore.server.compaction.AutoCompactor;
 import io.metastore.server.config.CorruptionChecks;
 import io.metastore.server.config.ServerConfig;
@@ -28,6 +29,7 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Set;
 
 /** What the member does by itself and on behalf of its clients. */
 record Duties(
@@ -98,6 +100,12 @@ record Duties(
         ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), replicator::submit);
         commons.repeat(ClusterVersionKeeper.INTERVAL, versions::follow);
+        UncalledLeader uncalled = new UncalledLeader(
+                () -> raft.leadership().self() ? raft.members().voters() : Set.of(),
+                replica.peers()::isOneWay,
+                System::nanoTime,
+                () -> handover.beginHandOver().isPresent());
+        commons.repeat(UncalledLeader.INTERVAL, uncalled::follow);
         disk.check();
         commons.repeat(Duration.ofSeconds(1), () -> {
             disk.check();

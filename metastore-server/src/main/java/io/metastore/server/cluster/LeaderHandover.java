@@ -96,16 +96,22 @@ public final class LeaderHandover {
         }
     }
 
-    /** Before this member stops: whoever has most of the log is to lead. Waits for an election timeout at most. */
-    public void handOver() {
+    /** Whoever has most of the log is to lead. Answers who; empty if this member does not lead, or cannot hand over now. */
+    public Optional<Long> beginHandOver() {
         if (!raft.leadership().self()) {
-            return;
+            return Optional.empty();
         }
-        Optional<Long> next = raft.members().voters().stream()
+        return raft.members().voters().stream()
                 .filter(voter -> voter != self && peers.connectedFor(voter) != null)
                 .max(Comparator.comparingLong(
-                        voter -> raft.lastLogIndexOf(voter).orElse(0)));
-        if (next.isEmpty() || !begin(next.get())) {
+                        voter -> raft.lastLogIndexOf(voter).orElse(0)))
+                .filter(this::begin);
+    }
+
+    /** Before this member stops: as {@link #beginHandOver}, and waits for an election timeout at most. */
+    public void handOver() {
+        Optional<Long> next = beginHandOver();
+        if (next.isEmpty()) {
             return;
         }
         long deadline = System.nanoTime() + electionTimeout.toNanos();

@@ -211,6 +211,10 @@ final class PeerListener implements AutoCloseable {
         return null;
     }
 
+    boolean hasStreamOf(long member) {
+        return streams.stream().anyMatch(stream -> stream.caller.member() == member);
+    }
+
     /** Hears a member that was removed, until it is refused. */
     void keep(long member) {
         kept.add(member);

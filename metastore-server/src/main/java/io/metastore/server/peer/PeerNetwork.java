@@ -163,6 +163,12 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         return since == null ? null : Duration.ofNanos(System.nanoTime() - since);
     }
 
+    /** Whether this member has a connection to one that has none to it. */
+    public boolean isOneWay(long member) {
+        PeerLink link = links.get(member);
+        return link != null && link.isUp() && !listener.hasStreamOf(member);
+    }
+
     /** What goes between this member and each it knows. */
     public Map<Long, PeerTraffic> traffic() {
         return traffic;

@@ -15,7 +15,11 @@ import io.metastore.api.peer.PeerGrpc;
 import io.metastore.server.config.Listener;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.replication.ProposalService;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -134,6 +138,56 @@ class PeerNetworkTest {
         Eventually.await(BOUND, () -> "the way back", () -> reaches(networks.get(0), 12));
         assertThat(PeerDiscovery.askAny(DIALER, List.of(first)).orElseThrow().getClusterId())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void aMemberThatStartsSaysOfAForwardedEntryThatItDidNothing() throws Exception {
+        URI first = member(1, 11);
+        ProposalService.refuseMeanwhile(networks.get(0));
+        member(1, 12);
+        PeerNetwork second = networks.get(1);
+        second.suggest(11, List.of(first));
+        Eventually.await(BOUND, () -> "a connection", () -> reaches(second, 11));
+
+        assertThatThrownBy(() -> second.callWithEntries(11, "Propose", new byte[1], BOUND)
+                        .get())
+                .cause()
+                .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
+                        .isEqualTo(PeerException.Kind.NOT_LEADER));
+    }
+
+    @Test
+    void aMemberKnowsWhoCannotCallIt() throws Exception {
+        URI first = member(1, 11);
+        URI second = member(1, 12);
+        networks.get(0).setMembers(Map.of(12L, List.of(URI.create("http://127.0.0.1:" + FreePorts.next()))));
+        networks.get(1).suggest(11, List.of(first));
+        Eventually.await(
+                BOUND, () -> "a connection one way", () -> networks.get(1).isOneWay(11));
+        assertThat(networks.get(0).isOneWay(12)).isFalse();
+
+        networks.get(0).setMembers(Map.of(12L, List.of(second)));
+
+        Eventually.await(BOUND, () -> "the way back", () -> reaches(networks.get(0), 12));
+        assertThat(networks.get(1).isOneWay(11)).isFalse();
+    }
+
+    @Test
+    void whoDoesNotAnswerIsCalledOnOneConnectionAtATime() throws Exception {
+        member(1, 11);
+        try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            silent.setSoTimeout((int) BOUND.toMillis());
+            networks.get(0).suggest(12, List.of(URI.create("http://127.0.0.1:" + silent.getLocalPort())));
+
+            try (Socket first = silent.accept();
+                    Socket second = silent.accept()) {
+                first.setSoTimeout(1_000);
+                assertThat(second.getPort()).isNotEqualTo(first.getPort());
+                assertThat(first.getInputStream().readAllBytes())
+                        .as("all of the first, which has ended")
+                        .isNotEmpty();
+            }
+        }
     }
 
     /** As renewals of leases do while the leader waits for the others: raft's calls go the same way. */

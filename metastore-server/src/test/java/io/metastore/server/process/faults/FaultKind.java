@@ -15,6 +15,8 @@ enum FaultKind {
     /** What the leader sends is lost, what it is sent arrives. */
     LEADER_NOT_HEARD,
     LEADER_HEARS_NOTHING,
+    /** Nobody can connect to the leader, as behind a firewall. The connections that it makes work, both ways. */
+    LEADER_NOT_CALLED,
     FOLLOWER_NOT_HEARD,
     FOLLOWER_HEARS_NOTHING,
     /** The leader and one follower do not reach each other; the other follower reaches both. */

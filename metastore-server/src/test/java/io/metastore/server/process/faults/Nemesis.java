@@ -62,6 +62,7 @@ final class Nemesis {
             case ALL_ALONE -> alone(step, scene.everyone(), leader);
             case LEADER_NOT_HEARD -> partition(step, network.outOf(leader), leader);
             case LEADER_HEARS_NOTHING -> partition(step, network.into(leader), leader);
+            case LEADER_NOT_CALLED -> shutOut(step, leader);
             case FOLLOWER_NOT_HEARD -> partition(step, network.outOf(follower), follower);
             case FOLLOWER_HEARS_NOTHING -> partition(step, network.into(follower), follower);
             case LEADER_AND_FOLLOWER_APART ->
@@ -158,6 +159,18 @@ final class Nemesis {
         String effect = awaitStopped(step, before);
         scene.last(step, Set.of(victim));
         requireNothingPassed(step, before);
+        network.heal();
+        scene.awaitAllServe(step);
+        return effect;
+    }
+
+    private String shutOut(FaultStep step, int leader) {
+        PeerProxy door = network.proxyBefore(leader);
+        door.shut();
+        Eventually.await(Scene.EFFECT_BOUND, () -> step + " refuses somebody", () -> door.refused() > 0);
+        String other = scene.awaitOtherLeader(step, leader);
+        scene.last(step, Set.of(leader));
+        String effect = "%d connections refused, %s".formatted(door.refused(), other);
         network.heal();
         scene.awaitAllServe(step);
         return effect;

@@ -45,6 +45,10 @@ final class PeerNetwork implements AutoCloseable {
         throw new AssertionError("no port for a proxy before " + member.memberName(), taken);
     }
 
+    synchronized PeerProxy proxyBefore(int member) {
+        return proxies.get(member);
+    }
+
     synchronized Link link(int from, int to) {
         return links.computeIfAbsent(from * 1_000L + to, key -> new Link(from, to));
     }
@@ -77,6 +81,7 @@ final class PeerNetwork implements AutoCloseable {
 
     void heal() {
         set(all(), Link.State.OPEN, Duration.ZERO);
+        proxies.forEach(PeerProxy::open);
     }
 
     /** The number of the member that called from this port to that one. */

@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Stands before the peer listener of one member. Each connection of another member is passed on, its two directions as the
@@ -25,6 +26,8 @@ final class PeerProxy implements AutoCloseable {
     private final int listenerPort;
     private final ServerSocket door;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger refused = new AtomicInteger();
+    private volatile boolean shut;
 
     PeerProxy(PeerNetwork network, int member, int port, int listenerPort) throws IOException {
         this.network = network;
@@ -43,6 +46,22 @@ final class PeerProxy implements AutoCloseable {
                     connection.there.countReset();
                     connection.end();
                 });
+    }
+
+    /** Ends all connections to the member, and refuses new ones until {@link #open}. */
+    void shut() {
+        refused.set(0);
+        shut = true;
+        connections.forEach(Connection::end);
+    }
+
+    void open() {
+        shut = false;
+    }
+
+    /** How many connections were refused since it was last shut. */
+    int refused() {
+        return refused.get();
     }
 
     @Override
@@ -77,6 +96,11 @@ final class PeerProxy implements AutoCloseable {
             Connection connection = new Connection(
                     caller, listener, network.link(who.getAsInt(), member), network.link(member, who.getAsInt()));
             connections.add(connection);
+            if (shut) { // looked at after it was added: else it could slip past shut()
+                refused.incrementAndGet();
+                connection.end();
+                return;
+            }
             daemon("answers", () -> connection.pump(listener, caller, connection.back));
             connection.pump(caller, listener, connection.there);
         } catch (IOException notReached) {

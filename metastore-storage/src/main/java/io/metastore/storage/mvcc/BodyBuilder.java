@@ -98,7 +98,7 @@ public final class BodyBuilder {
             }
         } else if (that instanceof SingleBody single) {
             single.appendTo(this);
-        } else {
+        } else if (that.size() > 0) {
             byte[] bytes = that.toByteArray();
             append(bytes, 0, bytes.length);
         }

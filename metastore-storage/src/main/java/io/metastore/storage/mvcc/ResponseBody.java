@@ -11,7 +11,19 @@ public interface ResponseBody {
     /** Of any message (grpc-go's bound, which is etcd's), less what may stand around the body. */
     int MAX_BYTES = Integer.MAX_VALUE - (64 << 10);
 
-    ResponseBody EMPTY = new BodyBuilder().build();
+    /**
+     * Has no field. Of a class of its own: a thread that makes the first body of another class needs this interface initialized, and
+     * would wait for ever for one that initializes it and needs that class (JLS 12.4.2).
+     */
+    ResponseBody EMPTY = new ResponseBody() {
+        @Override
+        public long size() {
+            return 0;
+        }
+
+        @Override
+        public void writeTo(OutputStream target) {}
+    };
 
     /**
      * In bytes. More than {@link #MAX_BYTES} is no message that can be sent: such a body has a size and nothing else, since

@@ -1,0 +1,95 @@
+package io.metastore.server.architecture;
+
+import static com.tngtech.archunit.core.domain.JavaModifier.ABSTRACT;
+import static com.tngtech.archunit.core.domain.JavaModifier.STATIC;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
+import com.tngtech.archunit.core.domain.JavaConstructor;
+import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+
+/**
+ * Two threads that each begin to initialize one of two classes that need each other wait for ever, and no lock shows it (JLS
+ * 12.4.2). A member then stays up and applies nothing. It takes first requests at just the wrong moment, which few runs have.
+ */
+@AnalyzeClasses(
+        packages = {"io.metastore.raft", "io.metastore.storage", "io.metastore.server"},
+        importOptions = DoNotIncludeTests.class)
+class ClassInitializationTest {
+
+    @ArchTest
+    static void noClassNeedsOneThatNeedsIt(JavaClasses classes) {
+        List<String> inCycles = classes.stream()
+                .filter(type -> reachable(neededBy(type), ClassInitializationTest::neededBy)
+                        .contains(type))
+                .map(JavaClass::getName)
+                .toList();
+
+        assertThat(inCycles).isEmpty();
+    }
+
+    /** What is initialized before the class, or by its initializer. Calls are followed to the method that they name. */
+    private static Set<JavaClass> neededBy(JavaClass type) {
+        Set<JavaClass> needed = new HashSet<>();
+        if (!type.isInterface()) {
+            needed.addAll(type.getAllRawSuperclasses());
+            type.getAllRawInterfaces().stream()
+                    .filter(ClassInitializationTest::hasDefaultMethod)
+                    .forEach(needed::add);
+        }
+        List<? extends JavaCodeUnit> initializer =
+                type.getStaticInitializer().stream().toList();
+        for (JavaCodeUnit code : reachable(initializer, ClassInitializationTest::calledBy)) {
+            if (code instanceof JavaConstructor || code.getModifiers().contains(STATIC)) {
+                needed.add(code.getOwner());
+            }
+            code.getFieldAccesses().forEach(access -> access.getTarget()
+                    .resolveMember()
+                    .filter(field -> field.getModifiers().contains(STATIC))
+                    .ifPresent(field -> needed.add(field.getOwner())));
+        }
+        // No other thread can begin with a class that has no name.
+        needed.removeIf(other -> other.equals(type) || other.isAnonymousClass() || !isOurs(other));
+        return needed;
+    }
+
+    private static List<? extends JavaCodeUnit> calledBy(JavaCodeUnit code) {
+        return code.getCallsFromSelf().stream()
+                .filter(call -> isOurs(call.getTargetOwner()) && !call.isDeclaredInLambda())
+                .flatMap(call -> call.getTarget().resolveMember().stream())
+                .toList();
+    }
+
+    private static boolean hasDefaultMethod(JavaClass type) {
+        return type.getMethods().stream()
+                .map(JavaCodeUnit::getModifiers)
+                .anyMatch(modifiers -> !modifiers.contains(ABSTRACT) && !modifiers.contains(STATIC));
+    }
+
+    private static boolean isOurs(JavaClass type) {
+        return type.getName().startsWith("io.metastore.");
+    }
+
+    private static <T> Set<T> reachable(Collection<? extends T> from, Function<T, Collection<? extends T>> next) {
+        Set<T> seen = new HashSet<>();
+        Deque<T> open = new ArrayDeque<>(from);
+        while (!open.isEmpty()) {
+            T each = open.remove();
+            if (seen.add(each)) {
+                open.addAll(next.apply(each));
+            }
+        }
+        return seen;
+    }
+}

@@ -181,6 +181,11 @@ public final class ProcessMember implements AutoCloseable {
         signal("CONT");
     }
 
+    /** SIGQUIT: the JVM soon writes what each of its threads does to the member's log, and goes on. */
+    public void dumpThreads() {
+        signal("QUIT");
+    }
+
     public boolean isAlive() {
         return process != null && process.isAlive();
     }

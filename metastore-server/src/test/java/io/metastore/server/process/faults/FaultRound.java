@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -43,6 +44,8 @@ final class FaultRound {
 
     /** Of the search for the order of one register's calls. */
     private static final Duration SEARCH_BOUND = Duration.ofSeconds(10);
+
+    private static final Duration DUMP_TIME = Duration.ofSeconds(2);
 
     private final Program program;
     private final Path directory;
@@ -86,16 +89,27 @@ final class FaultRound {
                 load.start();
                 load.awaitWrites(LEAST_WRITES, plan.patience());
                 Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines);
-                boolean allServe = runSchedule(nemesis, cluster);
-                if (allServe) {
-                    load.awaitWrites(LEAST_WRITES, plan.patience());
+                try {
+                    if (runSchedule(nemesis, cluster)) {
+                        load.awaitWrites(LEAST_WRITES, plan.patience());
+                    }
+                } catch (AssertionError cannotGoOn) {
+                    dumpThreads(cluster);
+                    throw cannotGoOn;
+                } finally {
+                    report.addViolations(nemesis.violations());
+                    report.addKilled(nemesis.killed());
                 }
                 load.stop();
-                report.addViolations(nemesis.violations());
-                report.addKilled(nemesis.killed());
                 check(load);
             }
         }
+    }
+
+    /** A member that hangs says nothing else of where. */
+    private static void dumpThreads(ProcessCluster cluster) {
+        cluster.members().stream().filter(ProcessMember::isAlive).forEach(ProcessMember::dumpThreads);
+        LockSupport.parkNanos(DUMP_TIME.toNanos());
     }
 
     /** Ends where a member has ended that was not killed, or does not come back; false then. */

@@ -25,11 +25,14 @@ public final class UncalledLeader {
     /** More than an attempt to connect that gets no answer takes, with the pause before the next. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
+    private static final Duration MOST_PATIENCE = Duration.ofMinutes(1);
+
     private final Supplier<Set<Long>> votersLed;
     private final LongPredicate isOneWay;
     private final LongSupplier nanoTime;
     private final BooleanSupplier handOver;
     private long patienceNanos = PATIENCE.toNanos();
+    private boolean uncalled;
     private long sinceNanos;
 
     /**
@@ -45,7 +48,6 @@ public final class UncalledLeader {
         this.isOneWay = isOneWay;
         this.nanoTime = nanoTime;
         this.handOver = handOver;
-        this.sinceNanos = nanoTime.getAsLong();
     }
 
     /** Called again and again. */
@@ -54,14 +56,18 @@ public final class UncalledLeader {
         Set<Long> voters = votersLed.get();
         long silent = voters.stream().filter(isOneWay::test).count();
         if (silent <= voters.size() / 2) {
-            sinceNanos = now;
+            uncalled = false;
             if (!voters.isEmpty()) {
                 patienceNanos = PATIENCE.toNanos();
             }
+        } else if (!uncalled) {
+            // From this look, not from the one before: the process may have stood still in between.
+            uncalled = true;
+            sinceNanos = now;
         } else if (now - sinceNanos >= patienceNanos && handOver.getAsBoolean()) {
             LOG.warn("other members cannot call this leader, one of them is to lead members={}", silent);
             // They may be unable to call anybody. Then the lead comes back, and each attempt holds up writes.
-            patienceNanos *= 2;
+            patienceNanos = Math.min(2 * patienceNanos, MOST_PATIENCE.toNanos());
             sinceNanos = now;
         }
     }

@@ -44,6 +44,7 @@ final class PeerLink implements AutoCloseable {
     /** Without any answer for so long while calls come to nothing, the connection is taken for dead. */
     private static final long SILENCE_NANOS = 3_000_000_000L;
 
+    /** For each of the two streams. */
     private static final long CONNECT_NANOS = 3_000_000_000L;
 
     private enum State {

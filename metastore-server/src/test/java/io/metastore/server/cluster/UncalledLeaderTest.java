@@ -33,7 +33,7 @@ class UncalledLeaderTest {
     void handsOverWhenAMajorityCannotCallIt() {
         pass(10);
         oneWay = Set.of(2L, 3L);
-        pass(5);
+        pass(6);
 
         assertThat(handedOverAtSeconds).containsExactly(15L);
     }
@@ -57,9 +57,19 @@ class UncalledLeaderTest {
         votersLed = Set.of();
         pass(10);
         votersLed = THREE;
-        pass(5);
+        pass(6);
 
         assertThat(handedOverAtSeconds).containsExactly(15L);
+    }
+
+    @Test
+    void theTimeInWhichItStoodStillDoesNotCount() {
+        pass(1);
+        now = now.plusSeconds(30);
+        oneWay = Set.of(2L, 3L);
+        pass(4);
+
+        assertThat(handedOverAtSeconds).isEmpty();
     }
 
     @Test
@@ -76,17 +86,17 @@ class UncalledLeaderTest {
     @Test
     void triesLaterAndLaterWhileTheLeadComesBack() {
         oneWay = Set.of(2L, 3L);
-        pass(5);
+        pass(6);
         votersLed = Set.of();
         pass(1);
         votersLed = THREE;
-        pass(30);
-        assertThat(handedOverAtSeconds).containsExactly(5L, 16L, 36L);
+        pass(200);
+        assertThat(handedOverAtSeconds).containsExactly(5L, 17L, 37L, 77L, 137L, 197L);
 
         oneWay = Set.of();
         pass(1);
         oneWay = Set.of(2L, 3L);
-        pass(5);
-        assertThat(handedOverAtSeconds).endsWith(42L);
+        pass(6);
+        assertThat(handedOverAtSeconds).endsWith(213L);
     }
 }

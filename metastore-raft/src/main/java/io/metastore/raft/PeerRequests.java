@@ -101,12 +101,34 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
             executorFor(request, connection).execute(() -> {
                 if (request instanceof AppendEntriesRequest append && connection.backpressure.refuses(append)) {
                     answer(known, EntryBackpressure.BUSY, reply);
+                } else if (request instanceof InstallSnapshotRequest install && hasAllOf(install)) {
+                    context.sendResponse(InstallSnapshotResponse.newBuilder()
+                            .setTerm(install.getTerm())
+                            .setSuccess(true)
+                            .build());
                 } else {
                     process(method, connection, context, request);
                 }
             });
         } catch (InvalidProtocolBufferException | RejectedExecutionException e) {
             reply.failed(e);
+        }
+    }
+
+    /**
+     * A leader that has missed the answers to its entries may send a snapshot of less than this member has applied. jraft would
+     * fetch that, refuse it as stale, and be sent it again without end. Told that it is there, the leader goes on behind it (etcd:
+     * raft.go, handleSnapshot).
+     */
+    private boolean hasAllOf(InstallSnapshotRequest install) {
+        PeerId leader = node.getLeaderId();
+        if (leader == null || !leader.toString().equals(install.getServerId())) {
+            return false;
+        }
+        try {
+            return install.getMeta().getLastIncludedIndex() <= node.getLastAppliedLogIndex();
+        } catch (IllegalStateException stoppedMeanwhile) {
+            return false;
         }
     }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -351,6 +353,58 @@ class SnapshotInstallTest {
         byte[] bytes = Files.readAllBytes(snapshot.resolve(file));
         bytes[0] ^= 1;
         Files.write(snapshot.resolve(file), bytes);
+    }
+
+    /** As by a leader that has missed its answers, and cut its log meanwhile. */
+    @Test
+    void saysThatItHasASnapshotOfLessThanItHasApplied() throws Exception {
+        CompletableFuture<Call> first = new CompletableFuture<>();
+        tap = call -> {
+            if (isInstall(call)) {
+                first.complete(call);
+            }
+            call.passOn();
+        };
+        group.start(LATE);
+        awaitSnapshotAtLateMember();
+        long loads = group.machine(LATE).loads.get();
+        group.addMany(10);
+        group.awaitAgreement();
+        long applied = group.node(LATE).appliedIndex();
+
+        assertThat(takesAgain(first.join(), applied - 1)).isTrue();
+        assertThat(takesAgain(first.join(), applied + 1000))
+                .as("one of more has to be fetched, and this one cannot be")
+                .isFalse();
+
+        assertThat(group.machine(LATE).loads).hasValue(loads);
+    }
+
+    /** Sends what was sent in the call once more, from who leads now, as a snapshot up to another entry. */
+    private boolean takesAgain(Call install, long lastIndex) throws Exception {
+        Leadership now = group.node(LATE).leadership();
+        InstallSnapshotRequest.Builder request = InstallSnapshotRequest.parseFrom(install.body()).toBuilder()
+                .setTerm(now.term())
+                .setServerId(PeerIds.of(now.leaderMemberId()).toString());
+        request.getMetaBuilder().setLastIncludedIndex(lastIndex);
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        PeerTransport.Reply reply = new PeerTransport.Reply() {
+            @Override
+            public void answered(byte[] body) {
+                answer.complete(body);
+            }
+
+            @Override
+            public void failed(Exception why) {
+                answer.completeExceptionally(why);
+            }
+        };
+        try (PeerTransport.Client leader = group.network.connect(now.leaderMemberId())) {
+            leader.call(LATE, install.method(), request.build().toByteArray(), 20_000, reply);
+            return InstallSnapshotResponse.parser()
+                    .parsePartialFrom(answer.get())
+                    .getSuccess();
+        }
     }
 
     /** Else a learner could be made a voter meanwhile, for which jraft begins anew with him. */

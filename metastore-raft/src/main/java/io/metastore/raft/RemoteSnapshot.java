@@ -85,10 +85,13 @@ final class RemoteSnapshot {
         answers.add(CANCELLED);
     }
 
-    SnapshotMeta meta() throws UnavailableException, InterruptedException {
+    SnapshotMeta meta(SnapshotManifest manifest) throws UnavailableException, InterruptedException {
         try {
-            return LocalSnapshotPbMeta.parseFrom(read(Snapshot.JRAFT_SNAPSHOT_META_FILE))
-                    .getMeta();
+            LocalSnapshotPbMeta listing = LocalSnapshotPbMeta.parseFrom(read(Snapshot.JRAFT_SNAPSHOT_META_FILE));
+            if (!MetaChecksum.isSound(listing, manifest)) {
+                throw new DamagedException("%s is damaged at the leader".formatted(Snapshot.JRAFT_SNAPSHOT_META_FILE));
+            }
+            return listing.getMeta();
         } catch (IOException e) {
             throw new DamagedException(String.valueOf(e.getMessage()));
         }

@@ -83,8 +83,8 @@ final class SnapshotFetch extends SnapshotCopier {
     }
 
     private void takeOver() throws IOException, UnavailableException, InterruptedException {
-        var meta = remote.meta();
         SnapshotManifest manifest = remote.manifest();
+        var meta = remote.meta(manifest);
         SnapshotWriter writer = storage.create();
         if (writer == null) {
             throw new IOException("no directory for it");
@@ -94,7 +94,7 @@ final class SnapshotFetch extends SnapshotCopier {
             Path snapshot = Path.of(writer.getPath());
             writer.saveMeta(meta);
             manifest.write(snapshot);
-            writer.addFile(SnapshotManifest.FILE_NAME);
+            writer.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
             for (var file : manifest.files().entrySet()) {
                 remote.copy(file.getKey(), file.getValue(), snapshot.resolve(file.getKey()));
                 writer.addFile(file.getKey());

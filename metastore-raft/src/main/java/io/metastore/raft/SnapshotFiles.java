@@ -107,7 +107,7 @@ final class SnapshotFiles {
             work.finish();
             Map<String, SnapshotManifest.Content> files = writeDown(snapshot);
             new SnapshotManifest(meta.getLastIncludedIndex(), meta.getLastIncludedTerm(), files).write(snapshot);
-            writer.addFile(SnapshotManifest.FILE_NAME);
+            writer.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
             files.keySet().forEach(writer::addFile);
             newestMeta = meta;
             log.info("snapshot taken index={} files={}", meta.getLastIncludedIndex(), files.size());
@@ -222,7 +222,7 @@ final class SnapshotFiles {
     }
 
     /**
-     * Writes jraft's own file in the newest snapshot anew, before jraft reads it to send the snapshot: it has no checksum, and a
+     * Writes jraft's own file in the newest snapshot anew, before jraft reads it to send the snapshot: jraft checks nothing, and a
      * leader for whom it makes no sense would stop. Any thread.
      */
     void renewMeta() {
@@ -247,7 +247,7 @@ final class SnapshotFiles {
         LocalSnapshotMetaTable table = new LocalSnapshotMetaTable(new RaftOptions());
         table.setMeta(meta);
         LocalFileMeta noChecksum = LocalFileMeta.getDefaultInstance();
-        table.addFile(SnapshotManifest.FILE_NAME, noChecksum);
+        table.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
         for (Path file : SnapshotManifest.filesIn(snapshot, STATE)) {
             table.addFile(SnapshotManifest.nameOf(snapshot, file), noChecksum);
         }

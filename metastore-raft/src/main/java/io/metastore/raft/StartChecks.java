@@ -22,6 +22,9 @@ final class StartChecks {
         this.appliedTerm = machine.appliedTerm();
         Optional<Path> newest = SnapshotFiles.newest(Directories.snapshot(dir));
         this.snapshot = newest.isPresent() ? SnapshotManifest.read(newest.get()) : null;
+        if (snapshot != null) {
+            MetaChecksum.verify(newest.orElseThrow(), snapshot);
+        }
         this.vote = Vote.read(Directories.meta(dir));
     }
 

@@ -3,8 +3,10 @@ package io.metastore.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.metastore.raft.CounterMachine.Add;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,6 +43,26 @@ class SnapshotFilesTest {
 
     private Path newest() throws IOException {
         return SnapshotFiles.newest(temp.resolve("member").resolve("snapshot")).orElseThrow();
+    }
+
+    @Test
+    void aMemberDoesNotStartWithOtherVotersThanItsSnapshotWasTakenWith() throws Exception {
+        RaftConfig config = RaftConfig.of("snapshot", 0xabc1, List.of(0xabc1L), temp.resolve("member"))
+                .withSegmentBytes(1 << 20);
+        try (RaftNode node = RaftNode.start(config, new CounterMachine(), (what, cause) -> {})) {
+            node.awaitReady().get(10, TimeUnit.SECONDS);
+            add(node);
+            node.snapshotNow().get(10, TimeUnit.SECONDS);
+        }
+        Path file = newest().resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE);
+        String sound = Files.readString(file, StandardCharsets.ISO_8859_1);
+        assertThat(sound).contains("abc1");
+        Files.writeString(file, sound.replace("abc1", "abc3"), StandardCharsets.ISO_8859_1);
+
+        assertThatThrownBy(() -> RaftNode.start(config, new CounterMachine(), (what, cause) -> {})
+                        .close())
+                .isInstanceOf(RaftStartException.class)
+                .hasMessageContainingAll("snapshot is damaged", file.toString());
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.grpc.GrpcServer;
+import io.metastore.storage.engine.EngineException;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.List;
@@ -30,6 +31,9 @@ final class RunningMember implements AutoCloseable {
         Closer closer = new Closer();
         try {
             return new MemberBuilder(config, fatal, closer).build(onRemoved, closing);
+        } catch (EngineException failure) {
+            closer.close();
+            throw new StartException(withReason(failure), failure);
         } catch (StartException | RuntimeException | Error failure) {
             closer.close();
             throw failure;

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Properties;
+import java.util.zip.CRC32C;
 
 /** Who a data directory belongs to; written and synced before the member first votes or serves, never after that. */
 public record Identity(long clusterId, long memberId) {
@@ -26,8 +27,9 @@ public record Identity(long clusterId, long memberId) {
         Path file = directory.identityFile();
         try {
             Properties properties = new Properties();
-            properties.load(new StringReader(Files.readString(file, UTF_8)));
-            int format = Integer.parseInt(properties.getProperty("format", "0"));
+            String text = Files.readString(file, UTF_8);
+            properties.load(new StringReader(text));
+            int format = Integer.parseInt(properties.getProperty("format", ""));
             if (format > FORMAT) {
                 throw new StartException(
                         "%s is of format %d, this version knows formats up to %d: start it with a newer version"
@@ -38,17 +40,24 @@ public record Identity(long clusterId, long memberId) {
                         "%s is of format %d, this version knows format %d only: its raft log names members by address"
                                 .formatted(file, format, FORMAT));
             }
-            return new Identity(
+            Identity identity = new Identity(
                     Long.parseUnsignedLong(properties.getProperty("cluster-id", ""), 16),
                     Long.parseUnsignedLong(properties.getProperty("member-id", ""), 16));
-        } catch (IOException | NumberFormatException damaged) {
+            // Earlier versions wrote no checksum. A file that is cut short has none either, and perhaps half an id.
+            if (!text.endsWith("\n")
+                    || !properties.getProperty("checksum", identity.checksum()).equals(identity.checksum())) {
+                throw new StartException("identity file %s is damaged: it is not what was written".formatted(file));
+            }
+            return identity;
+        } catch (IOException | IllegalArgumentException damaged) {
             throw new StartException("identity file %s is damaged: %s".formatted(file, damaged.getMessage()), damaged);
         }
     }
 
     /** Writes the identity so that it survives a power cut. */
     public void write(DataDirectory directory) throws StartException {
-        String text = "format=%d%ncluster-id=%x%nmember-id=%x%n".formatted(FORMAT, clusterId, memberId);
+        String text = "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n"
+                .formatted(FORMAT, clusterId, memberId, checksum());
         Path file = directory.identityFile();
         Path draft = file.resolveSibling("identity.tmp");
         try {
@@ -65,5 +74,15 @@ public record Identity(long clusterId, long memberId) {
         } catch (IOException failure) {
             throw new StartException("cannot write identity file %s: %s".formatted(file, failure), failure);
         }
+    }
+
+    /** One flipped bit makes another id of an id, and the member would wait for a cluster that does not know it. */
+    private String checksum() {
+        CRC32C crc = new CRC32C();
+        crc.update(ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(clusterId)
+                .putLong(memberId)
+                .flip());
+        return Long.toHexString(crc.getValue());
     }
 }

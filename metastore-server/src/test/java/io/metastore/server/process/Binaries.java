@@ -57,8 +57,16 @@ public final class Binaries {
 
     /** The packaged server, started as etcd is; with the options for its JVM that the setting METASTORE_JAVA_OPTS has. */
     public static Program metastore() {
-        Path home =
-                Path.of(setting("METASTORE_HOME").orElse("target/metastore")).toAbsolutePath();
+        return metastoreIn(metastoreHome());
+    }
+
+    /** Where the packaged server is. */
+    public static Path metastoreHome() {
+        return Path.of(setting("METASTORE_HOME").orElse("target/metastore")).toAbsolutePath();
+    }
+
+    /** A copy of it. */
+    public static Program metastoreIn(Path home) {
         Path launcher = home.resolve("bin/etcd");
         need(
                 Files.isExecutable(launcher),

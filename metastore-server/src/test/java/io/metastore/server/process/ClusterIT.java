@@ -117,9 +117,14 @@ class ClusterIT {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         behind.kill();
-        for (int i = 0; i < 1000; i++) {
-            put(leader, "k" + i % 100, 20);
-        }
+        // Not a number of puts: a leader that has just sent a snapshot puts off its next ones.
+        int taken = leader.snapshotsTaken();
+        Eventually.await(BOUND, () -> "the leader's log has lost what the other lacks", () -> {
+            for (int i = 0; i < 100; i++) {
+                put(leader, "k" + i, 20);
+            }
+            return leader.snapshotsTaken() >= taken + 3;
+        });
         int logged = behind.log().length();
 
         behind.start();

@@ -12,16 +12,12 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -115,7 +111,16 @@ class DamageIT {
 
     @Test
     void refusesWhereTheLogIsGone() throws IOException {
-        refusedAfter(() -> delete(log()));
+        refusedAfter(() -> FileTrees.delete(log()));
+    }
+
+    @Test
+    void refusesAStateThatCannotBeOpenedAndSaysSoInItsLog() throws IOException {
+        Files.writeString(member.dataDir().resolve("member/state/CURRENT"), "something else");
+
+        assertThat(member.startRefused())
+                .contains("failed to start", "cannot open the state")
+                .doesNotContain("Exception in thread");
     }
 
     /** It must not go on with a state of which it knows that it cannot all be read. */
@@ -127,7 +132,7 @@ class DamageIT {
         writeMoreThanIsKeptInMemory(channel);
         member.stop();
         member.start();
-        for (Path file : files(member.dataDir().resolve("member/state"))) {
+        for (Path file : FileTrees.files(member.dataDir().resolve("member/state"))) {
             if (file.toString().endsWith(".sst")) {
                 flipThroughout(file);
             }
@@ -197,7 +202,7 @@ class DamageIT {
 
     private void refusedAfter(Damage damage) throws IOException {
         Path sound = directory.resolve("sound");
-        copy(member.dataDir(), sound);
+        FileTrees.copy(member.dataDir(), sound);
         damage.inflict();
 
         String said = member.startRefused();
@@ -205,8 +210,8 @@ class DamageIT {
         String reason = said.lines().reduce((earlier, later) -> later).orElse("");
         System.out.println("refused: " + reason);
         assertThat(said).containsIgnoringCase("log").containsPattern("(?i)damage|corrupt|missing|shorter|ends at|lost");
-        delete(member.dataDir());
-        copy(sound, member.dataDir());
+        FileTrees.delete(member.dataDir());
+        FileTrees.copy(sound, member.dataDir());
         member.start();
         assertEverythingIsThere();
     }
@@ -230,7 +235,7 @@ class DamageIT {
     /** Where the middle one of the writes stands in the log. */
     private Place middle() throws IOException {
         byte[] wanted = MIDDLE.getBytes(StandardCharsets.UTF_8);
-        for (Path file : files(log())) {
+        for (Path file : FileTrees.files(log())) {
             String content = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
             int at = content.indexOf(new String(wanted, StandardCharsets.ISO_8859_1));
             if (at >= 0) {
@@ -246,31 +251,5 @@ class DamageIT {
 
     private static String text(int number) {
         return "value %05d ".formatted(number) + "x".repeat(100);
-    }
-
-    private static List<Path> files(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            return all.filter(Files::isRegularFile).toList();
-        }
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> all = Files.walk(from)) {
-            for (Path each : all.toList()) {
-                Files.copy(each, to.resolve(from.relativize(each).toString()));
-            }
-        }
-    }
-
-    private static void delete(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            all.sorted(Comparator.reverseOrder()).forEach(each -> {
-                try {
-                    Files.delete(each);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            });
-        }
     }
 }

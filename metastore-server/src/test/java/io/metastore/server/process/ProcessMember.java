@@ -243,6 +243,14 @@ public final class ProcessMember implements AutoCloseable {
         return logFrom(logged);
     }
 
+    /** How many snapshots of its state ours has told of since its last start. */
+    public int snapshotsTaken() {
+        return (int) logOfThisStart()
+                .lines()
+                .filter(line -> line.contains("snapshot taken"))
+                .count();
+    }
+
     /** Everything the process said so far, over all its starts. */
     public String log() {
         return logFrom(0);

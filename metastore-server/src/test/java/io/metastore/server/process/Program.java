@@ -9,6 +9,8 @@ import java.util.Map;
 /** What to start as a member: a command that takes etcd's flags, and the environment it gets besides PATH. */
 public record Program(String name, List<String> command, Map<String, String> environment) {
 
+    private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
+
     public Program {
         command = List.copyOf(command);
         environment = Map.copyOf(environment);
@@ -30,6 +32,11 @@ public record Program(String name, List<String> command, Map<String, String> env
                 new ArrayList<>(List.of("sh", "-c", "ulimit -n %d && exec \"$0\" \"$@\"".formatted(most)));
         limited.addAll(command);
         return new Program(name, limited, environment);
+    }
+
+    /** One more for the JVM of ours. */
+    public Program withJavaOption(String option) {
+        return withEnvironment(JAVA_OPTIONS, (environment.getOrDefault(JAVA_OPTIONS, "") + " " + option).strip());
     }
 
     public Program withEnvironment(String variable, String value) {

@@ -15,6 +15,7 @@ import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.history.Violation.Rule;
 import java.nio.file.Path;
@@ -118,7 +119,8 @@ final class DamageFaults {
         effect += ", exit code " + member.exitCode();
         scene.last(step, Set.of(victim));
         long began = System.nanoTime();
-        replace(step, victim);
+        removeAndAdd(step, victim);
+        scene.restart(step, Set.of(victim));
         return "%s, replaced in %d ms".formatted(effect, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
     }
 
@@ -147,7 +149,8 @@ final class DamageFaults {
         }
     }
 
-    private void replace(FaultStep step, int victim) {
+    /** Of a member that is down. With its next start it joins as a new one. */
+    void removeAndAdd(FaultStep step, int victim) {
         ProcessMember member = scene.member(victim);
         Set<Integer> others = scene.othersThan(Set.of(victim));
         // What is not answered may have been done, so each time the list says what is left to do.
@@ -185,8 +188,7 @@ final class DamageFaults {
             }
             return true;
         });
-        MemberMachines.delete(member.dataDir().resolve("member"));
+        FileTrees.delete(member.dataDir().resolve("member"));
         member.joiningAgain();
-        scene.restart(step, Set.of(victim));
     }
 }

@@ -45,7 +45,10 @@ enum FaultKind {
     /** In what was synced and committed, of a member that is down; it is replaced. */
     LOG_BIT_FLIPS,
     /** The same in the files of the state. */
-    STATE_BITS_FLIP;
+    STATE_BITS_FLIP,
+    /** While a thread stands at the failpoint that the step names. */
+    KILL_AT_FAILPOINT,
+    POWER_CUT_AT_FAILPOINT(Means.DISKS);
 
     private final Means means;
 
@@ -60,6 +63,11 @@ enum FaultKind {
     /** What the machine must have for it. */
     Means means() {
         return means;
+    }
+
+    /** Whether its step has to name a failpoint. */
+    boolean isAtFailpoint() {
+        return this == KILL_AT_FAILPOINT || this == POWER_CUT_AT_FAILPOINT;
     }
 
     /** Whether two members that take writes are left, so that writes must go on while it lasts. */

@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.process.failpoints.Failpoint;
 import io.metastore.server.process.history.Call;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.Violation;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Map;
 final class FaultReport {
 
     private final Map<FaultKind, List<String>> injections = new EnumMap<>(FaultKind.class);
+    private final Map<Failpoint, Integer> hits = new EnumMap<>(Failpoint.class);
     private final Map<String, Map<Outcome, Integer>> calls = new LinkedHashMap<>();
     private final Map<String, Map<Outcome, Integer>> callsByWork = new LinkedHashMap<>();
     private final Map<String, Long> checks = new LinkedHashMap<>();
@@ -40,6 +43,7 @@ final class FaultReport {
         watches += round.watches;
         watchEvents += round.watchEvents;
         round.injections.forEach((kind, effects) -> effects.forEach(effect -> addInjection(kind, effect)));
+        round.hits.forEach((failpoint, times) -> hits.merge(failpoint, times, Integer::sum));
         round.calls.forEach((request, outcomes) -> merge(calls, request, outcomes));
         round.callsByWork.forEach((work, outcomes) -> merge(callsByWork, work, outcomes));
         round.checks.forEach(this::addChecks);
@@ -50,6 +54,11 @@ final class FaultReport {
     /** A fault that was seen to work. */
     void addInjection(FaultKind kind, String effect) {
         injections.computeIfAbsent(kind, any -> new ArrayList<>()).add(effect);
+    }
+
+    /** A member was ended at it. */
+    void addHit(Failpoint failpoint) {
+        hits.merge(failpoint, 1, Integer::sum);
     }
 
     /** Processes that kill -9 ended, and nothing else befell. */
@@ -118,19 +127,30 @@ final class FaultReport {
     private String totals() {
         int atOnce = injected(FaultKind.POWER_CUT_ALL);
         return ("%d rounds, each on a new cluster of %d; %d faults injected and verified, with %d processes ended by"
-                        + " kill -9 and %d power cuts, %d of them of all members at once; %d calls, %d watches with"
-                        + " %d events; violations: %d.")
-                .formatted(
-                        rounds,
-                        FaultRound.MEMBERS,
-                        injected(),
-                        killed,
-                        injected(FaultKind.POWER_CUT_LEADER) + injected(FaultKind.POWER_CUT_FOLLOWER) + atOnce,
-                        atOnce,
-                        operations(),
-                        watches,
-                        watchEvents,
-                        violations.size());
+                                + " kill -9 and %d power cuts, %d of them of all members at once; %d calls, %d watches with"
+                                + " %d events; violations: %d.")
+                        .formatted(
+                                rounds,
+                                FaultRound.MEMBERS,
+                                injected(),
+                                killed,
+                                injected(FaultKind.POWER_CUT_LEADER)
+                                        + injected(FaultKind.POWER_CUT_FOLLOWER)
+                                        + injected(FaultKind.POWER_CUT_AT_FAILPOINT)
+                                        + atOnce,
+                                atOnce,
+                                operations(),
+                                watches,
+                                watchEvents,
+                                violations.size())
+                + hitsInShort();
+    }
+
+    private String hitsInShort() {
+        return hits.isEmpty()
+                ? ""
+                : " Members ended at %d of %d failpoints, at each %d times or more."
+                        .formatted(hits.size(), Failpoint.values().length, Collections.min(hits.values()));
     }
 
     private int injected(FaultKind kind) {

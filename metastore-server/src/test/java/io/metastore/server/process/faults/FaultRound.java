@@ -118,6 +118,7 @@ final class FaultRound {
             try {
                 String effect = nemesis.run(step);
                 report.addInjection(step.kind(), effect);
+                step.failpoint().ifPresent(report::addHit);
                 System.out.printf("seed %d, %s: %s%n", plan.seed(), step, effect);
             } catch (AssertionError failure) {
                 String what = step + ": " + failure.getMessage();

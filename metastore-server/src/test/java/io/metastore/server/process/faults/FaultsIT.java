@@ -3,18 +3,10 @@ package io.metastore.server.process.faults;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.process.Binaries;
-import io.metastore.server.process.Program;
-import io.metastore.server.process.history.Violation;
-import io.metastore.server.process.history.Violation.Rule;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.LocalDate;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,69 +25,22 @@ import org.junit.jupiter.api.io.TempDir;
 class FaultsIT {
 
     private static final int SHORT_ROUND_STEPS = 8;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final int SNAPSHOT_COUNT = 500;
 
-    /** What a machine that stands still can break. */
-    private static final Set<Rule> OF_TIME = Set.of(Rule.MAJORITY_SERVES, Rule.SERVES_AFTER_HEALING);
-
-    /** A build may try a failed test again. That the next schedule finds nothing does not undo what this one found. */
-    private static final List<Violation> FOUND_BEFORE = new ArrayList<>();
+    private static final FaultSeries SERIES = new FaultSeries("faults", SNAPSHOT_COUNT);
 
     @Test
     void clientsSeeOneHistoryWhateverHappens(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
-        assertThat(FOUND_BEFORE).as("found by the attempt before").isEmpty();
-        Duration time = Duration.ofMinutes(Long.getLong("faults.minutes", 0));
-        int clusters = Integer.getInteger("faults.clusters", 1);
-        long firstSeed = Long.getLong("faults.seed", System.nanoTime() & 0xffff_ffffL);
-        Program program = Binaries.metastore()
-                .withFlags("--snapshot-count=500")
-                .withEnvironment("METASTORE_HEAP", "160m")
-                .withEnvironment("METASTORE_JAVA_OPTS", System.getProperty("faults.java", ""));
         Set<FaultKind> kinds = Means.possible(directory);
         Optional.ofNullable(System.getProperty("faults.kinds"))
                 .ifPresent(names -> kinds.retainAll(
                         Stream.of(names.split(",", -1)).map(FaultKind::valueOf).toList()));
-        int steps = Integer.getInteger("faults.steps", time.isZero() ? SHORT_ROUND_STEPS : kinds.size());
-        FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
-            Path own = directory.resolve("seed-" + seed);
-            System.out.printf("faults, seed %d, in %s%n", seed, own);
-            List<FaultStep> schedule = FaultStep.schedule(seed, steps, kinds);
-            new FaultRound(program, own, new FaultRound.Plan(seed, schedule, true, PATIENCE), report).run();
-            if (report.violations().isEmpty()) {
-                MemberMachines.delete(own); // a long run would fill the disk
-            }
-        });
-        long began = System.nanoTime();
-        try {
-            run.run(clusters, time, Long.getLong("faults.rounds", Long.MAX_VALUE));
-        } finally {
-            run.report().violations().stream()
-                    .filter(found -> !OF_TIME.contains(found.rule()))
-                    .forEach(FOUND_BEFORE::add);
-            System.out.println("faults, from seed " + firstSeed + ": " + run.report());
-        }
-        FaultReport report = run.report();
-        String how = "On %s, on %d processors, %d minutes, seeds %d to %d, `%s`:"
-                .formatted(
-                        LocalDate.now(),
-                        Runtime.getRuntime().availableProcessors(),
-                        Duration.ofNanos(System.nanoTime() - began).toMinutes(),
-                        firstSeed,
-                        firstSeed + report.rounds() - 1,
-                        options());
-        Optional.ofNullable(System.getProperty("faults.report"))
-                .ifPresent(file -> report.writeMarkdown(Path.of(file), how));
+        int steps = Integer.getInteger("faults.steps", FaultSeries.TIME.isZero() ? SHORT_ROUND_STEPS : kinds.size());
+
+        FaultReport report =
+                SERIES.run(Binaries.metastore(), directory, seed -> FaultStep.schedule(seed, steps, kinds));
 
         assertThat(report.violations()).as("%s", report).isEmpty();
-    }
-
-    /** What this run was told, to be told again. */
-    private static String options() {
-        return System.getProperties().stringPropertyNames().stream()
-                .filter(name -> name.startsWith("faults.") && !name.equals("faults.report"))
-                .sorted()
-                .map(name -> "-D%s=%s".formatted(name, System.getProperty(name)))
-                .collect(Collectors.joining(" "));
     }
 }

@@ -10,6 +10,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** What faults take of the machine. */
 enum Means {
@@ -19,24 +20,32 @@ enum Means {
     /** A library loaded before all others: {@link Preload}. */
     PRELOAD;
 
-    /**
-     * The kinds of faults that can be injected here. Tries what they need, in the directory; says what is left out and why, or
-     * fails if METASTORE_REQUIRE_FAULTS=1.
-     */
+    /** The kinds of faults that can be injected here, but for those at failpoints. Tries what they need, as {@link #areThere} does. */
     static Set<FaultKind> possible(Path directory) {
         Set<FaultKind> possible = EnumSet.allOf(FaultKind.class);
+        possible.removeIf(FaultKind::isAtFailpoint);
         for (Means means : values()) {
-            means.missing(directory).ifPresent(reason -> {
-                List<FaultKind> left =
-                        possible.stream().filter(kind -> kind.means() == means).toList();
-                if (Binaries.areFaultsRequired()) {
-                    throw new AssertionError("%s cannot be injected: %s".formatted(left, reason));
-                }
-                System.out.printf("skipped: %s: %s%n", left, reason);
-                possible.removeAll(left);
-            });
+            if (!means.areThere(directory)) {
+                possible.removeIf(kind -> kind.means() == means);
+            }
         }
         return possible;
+    }
+
+    /** Tries it, in the directory. If not, says what is left out and why, or fails if METASTORE_REQUIRE_FAULTS=1. */
+    boolean areThere(Path directory) {
+        Optional<String> reason = missing(directory);
+        if (reason.isEmpty()) {
+            return true;
+        }
+        List<FaultKind> left = Stream.of(FaultKind.values())
+                .filter(kind -> kind.means() == this)
+                .toList();
+        if (Binaries.areFaultsRequired()) {
+            throw new AssertionError("%s cannot be injected: %s".formatted(left, reason.get()));
+        }
+        System.out.printf("skipped: %s: %s%n", left, reason.get());
+        return false;
     }
 
     /** Does one of these steps need it? */

@@ -3,20 +3,20 @@ package io.metastore.server.process.faults;
 import io.metastore.server.process.LoopDisk;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.failpoints.Trap;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
-/** What each member has of its own as far as the faults of a round need it: a disk, what it is told by the system. */
+/** What each member has of its own as far as the faults of a round need it: a disk, what it is told by the system, a trap. */
 final class MemberMachines implements AutoCloseable {
 
     private final List<LoopDisk> disks = new ArrayList<>();
     private final List<Preload> preloads = new ArrayList<>();
+    private final List<Trap> traps = new ArrayList<>();
 
     /** Before the members are made: their data directories m1, m2 and so on may become disks. */
     static MemberMachines make(Path directory, int members, List<FaultStep> schedule) {
@@ -33,6 +33,11 @@ final class MemberMachines implements AutoCloseable {
                     machines.preloads.add(Preload.of(library, directory.resolve("m%d.faults".formatted(i))));
                 }
             }
+            if (schedule.stream().anyMatch(step -> step.failpoint().isPresent())) {
+                for (int i = 1; i <= members; i++) {
+                    machines.traps.add(new Trap(directory.resolve("m%d.trap".formatted(i))));
+                }
+            }
             return machines;
         } catch (IOException e) {
             machines.close();
@@ -46,6 +51,10 @@ final class MemberMachines implements AutoCloseable {
             ProcessMember member = cluster.member(i);
             member.runBy(preloads.get(i).in(member.program()));
         }
+        for (int i = 0; i < traps.size(); i++) {
+            ProcessMember member = cluster.member(i);
+            member.runBy(member.program().withJavaOption(traps.get(i).option()));
+        }
     }
 
     /** One for each member, or none. */
@@ -58,15 +67,9 @@ final class MemberMachines implements AutoCloseable {
         return preloads;
     }
 
-    /** With all that is in it; no member may use it any more. */
-    static void delete(Path directory) {
-        try (Stream<Path> all = Files.walk(directory)) {
-            for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(each);
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    /** One for each member, or none. */
+    List<Trap> traps() {
+        return traps;
     }
 
     /** When the members are gone. */

@@ -25,6 +25,7 @@ final class Nemesis {
     private final DiskFaults disks;
     private final ProcessFaults processes;
     private final DamageFaults damage;
+    private final FailpointFaults failpoints;
     private int killed;
 
     Nemesis(Scene scene, PeerNetwork network, MemberMachines machines) {
@@ -34,6 +35,7 @@ final class Nemesis {
         this.disks = new DiskFaults(scene, machines.disks());
         this.processes = new ProcessFaults(scene, machines.preloads());
         this.damage = new DamageFaults(scene);
+        this.failpoints = new FailpointFaults(scene, network, damage, machines.traps());
     }
 
     /** What was broken that only shows while a fault lasts or right after it. */
@@ -84,7 +86,17 @@ final class Nemesis {
             case CLOCKS_JUMP_APART -> processes.jumpApart(step, leader);
             case LOG_BIT_FLIPS -> damage.flipInLog(step, either);
             case STATE_BITS_FLIP -> damage.flipInState(step, either);
+            case KILL_AT_FAILPOINT, POWER_CUT_AT_FAILPOINT -> endAtFailpoint(step, leader);
         };
+    }
+
+    private String endAtFailpoint(FaultStep step, int leader) {
+        int victim = failpoints.hold(step);
+        String effect = step.kind() == FaultKind.KILL_AT_FAILPOINT
+                ? kill(step, Set.of(victim), leader)
+                : disks.cutPower(step, Set.of(victim), leader);
+        failpoints.tidyUp(step);
+        return "member %d stood at %s, %s".formatted(victim, step.failpoint().orElseThrow(), effect);
     }
 
     /** This member, and as many more as a majority can do without. */

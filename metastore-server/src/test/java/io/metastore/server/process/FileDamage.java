@@ -1,0 +1,122 @@
+package io.metastore.server.process;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+
+/**
+ * Something that has befallen one file of a data directory.
+ *
+ * @param file from the data directory on
+ */
+record FileDamage(Part part, Path file, String what) {
+
+    private static final int SECTOR_BYTES = 512;
+
+    /** Each is as likely to be met as the others, however few bytes it has. */
+    enum Part {
+        LOG_SEGMENT("member/raft/log/.*\\.log"),
+        STABLE_MARK("member/raft/log/[^.]*"),
+        VOTE("member/raft/meta/.*"),
+        IDENTITY("member/identity"),
+        STATE_TABLE("member/state/.*\\.(sst|blob)"),
+        STATE_MANIFEST("member/state/(MANIFEST.*|CURRENT)"),
+        SNAPSHOT_STATE("member/raft/snapshot/[^/]*/state/.*"),
+        SNAPSHOT_MANIFEST("member/raft/snapshot/[^/]*/[^/]*");
+
+        private final String names;
+
+        Part(String names) {
+            this.names = names;
+        }
+    }
+
+    private enum Kind {
+        BIT_FLIPPED,
+        SECTOR_ZEROED,
+        CUT_SHORT,
+        DELETED,
+        /** It has the content of another file of its directory. */
+        MIXED_UP,
+        /** It has the content that it had a life earlier. */
+        STALE
+    }
+
+    /**
+     * Changes one file, for sure.
+     *
+     * @param earlier a copy of the directory as it was some time ago
+     */
+    static FileDamage inflict(Path data, Path earlier, Random random) throws IOException {
+        Part part = any(List.of(Part.values()), random);
+        List<Path> files = FileTrees.files(data).stream()
+                .map(data::relativize)
+                .filter(file -> file.toString().matches(part.names))
+                .toList();
+        if (files.isEmpty()) {
+            throw new AssertionError("no file of %s among %s".formatted(part, FileTrees.files(data)));
+        }
+        Optional<String> what;
+        Path file;
+        do {
+            file = any(files, random);
+            what = change(any(List.of(Kind.values()), random), data.resolve(file), earlier.resolve(file), random);
+        } while (what.isEmpty());
+        return new FileDamage(part, file, what.get());
+    }
+
+    /** Empty where that would change nothing. */
+    private static Optional<String> change(Kind kind, Path file, Path earlier, Random random) throws IOException {
+        byte[] before = Files.readAllBytes(file);
+        // A segment of the log is mostly room for later.
+        int used = before.length;
+        while (used > 0 && before[used - 1] == 0) {
+            used--;
+        }
+        if (used == 0) {
+            return Optional.empty();
+        }
+        int at = random.nextInt(used);
+        byte[] after = before.clone();
+        String what = kind + " at " + at;
+        switch (kind) {
+            case BIT_FLIPPED -> after[at] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+            case SECTOR_ZEROED -> {
+                int start = at - at % SECTOR_BYTES;
+                Arrays.fill(after, start, Math.min(after.length, start + SECTOR_BYTES), (byte) 0);
+            }
+            case CUT_SHORT -> after = Arrays.copyOf(before, at);
+            case DELETED -> {
+                Files.delete(file);
+                return Optional.of(kind.name());
+            }
+            case MIXED_UP -> {
+                Path other = any(FileTrees.files(file.getParent()), random);
+                after = Files.readAllBytes(other);
+                what = kind + " with " + other.getFileName();
+            }
+            case STALE -> {
+                after = Files.exists(earlier) ? Files.readAllBytes(earlier) : before;
+                what = kind.name();
+            }
+        }
+        if (Arrays.equals(after, before)) {
+            return Optional.empty();
+        }
+        Files.write(file, after);
+        return Optional.of(what);
+    }
+
+    private static <T> T any(List<T> all, Random random) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    @Override
+    public String toString() {
+        return file + " " + what;
+    }
+}

@@ -1,0 +1,56 @@
+package io.metastore.server.process;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Directories with all that is in them. */
+public final class FileTrees {
+
+    private FileTrees() {}
+
+    /** In the order of their names. */
+    public static List<Path> files(Path root) throws IOException {
+        try (Stream<Path> all = Files.walk(root)) {
+            return all.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
+
+    /** Whether no file has been written for so long. */
+    static boolean isAtRest(Path root, Duration time) throws IOException {
+        Instant since = Instant.now().minus(time);
+        for (Path file : files(root)) {
+            if (Files.getLastModifiedTime(file).toInstant().isAfter(since)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** With their modes and times; {@code to} must not be there. */
+    public static void copy(Path from, Path to) throws IOException {
+        try (Stream<Path> all = Files.walk(from)) {
+            for (Path each : all.toList()) {
+                Files.copy(each, to.resolve(from.relativize(each).toString()), StandardCopyOption.COPY_ATTRIBUTES);
+            }
+        }
+    }
+
+    /** No member may use it any more. */
+    public static void delete(Path root) {
+        try (Stream<Path> all = Files.walk(root)) {
+            for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(each);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.metastore.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.metastore.api.rpc.HashKVRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseLeasesRequest;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Whatever befalls one file of a member that is down, it ends and says why, or it has all that it had. It is alone, so that nobody
+ * can bring back what is lost. Ten cases in the build; {@code -Ddamage.cases=200} for more, {@code -Dseed=N} for those of a seed.
+ */
+@Tag("compat")
+@Timeout(value = 2, unit = TimeUnit.HOURS)
+class RandomDamageIT {
+
+    private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
+    private static final int CASES = Integer.getInteger("damage.cases", 10);
+    private static final int WRITES_OF_A_LIFE = 250;
+    private static final int KEYS = 150;
+    private static final long LEASE = 7;
+    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
+
+    /** It cannot start; it has met something fatal. Not what a JVM ends with that crashes. */
+    private static final List<Integer> EXIT_CODES = List.of(1, 3);
+
+    private enum Outcome {
+        REFUSED,
+        STOPPED,
+        HARMLESS,
+        WRONG
+    }
+
+    @Test
+    void damageIsToldOrHarmless(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
+        System.out.printf("damage, seed %d, in %s%n", SEED, directory);
+        Random random = new Random(SEED);
+        Path data = directory.resolve("data");
+        Path earlier = directory.resolve("earlier");
+        Path sound = directory.resolve("sound");
+        Map<String, Map<Outcome, Integer>> outcomes = new TreeMap<>();
+        List<String> wrong = new ArrayList<>();
+        try (ProcessMember member = new ProcessMember(Binaries.metastore().withFlags("--snapshot-count=100"), data)) {
+            var unused = live(member, random, LEASE);
+            FileTrees.copy(data, earlier);
+            List<Object> had = live(member, random, LEASE + 1);
+            FileTrees.copy(data, sound);
+            putBack(sound, data);
+            assertThat(outcomeOfStart(member, had)).as("without damage").isEqualTo(Outcome.HARMLESS);
+            for (int i = 0; i < CASES; i++) {
+                putBack(sound, data);
+                FileDamage damage = FileDamage.inflict(data, earlier, random);
+
+                Outcome outcome = outcomeOfStart(member, had);
+
+                String line = "case %d, %s: %s %s"
+                        .formatted(i, damage, outcome, outcome == Outcome.HARMLESS ? "" : lastWords(member));
+                System.out.printf("%.400s%n", line);
+                outcomes.computeIfAbsent(damage.part().name(), any -> new TreeMap<>())
+                        .merge(outcome, 1, Integer::sum);
+                if (outcome == Outcome.WRONG) {
+                    wrong.add(line);
+                }
+            }
+        }
+        System.out.printf("damage, seed %d: %d cases, wrong: %d%n", SEED, CASES, wrong.size());
+        outcomes.forEach((part, counts) -> System.out.printf("  %-16s %s%n", part, counts));
+        assertThat(wrong).isEmpty();
+    }
+
+    private static void putBack(Path copy, Path data) throws IOException {
+        FileTrees.delete(data);
+        FileTrees.copy(copy, data);
+    }
+
+    /** Starts, writes, and is killed when all is told to be stable; answers what it has then. */
+    private static List<Object> live(ProcessMember member, Random random, long lease) {
+        ManagedChannel channel = member.start().channel();
+        try {
+            var unusedLease = LeaseGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .leaseGrant(LeaseGrantRequest.newBuilder()
+                            .setID(lease)
+                            .setTTL(1_000_000)
+                            .build());
+            for (int i = 0; i < WRITES_OF_A_LIFE; i++) {
+                byte[] value = new byte[random.nextInt(2_000)];
+                random.nextBytes(value);
+                var unused = KVGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                        .put(PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("k" + random.nextInt(KEYS)))
+                                .setValue(ByteString.copyFrom(value))
+                                .setLease(random.nextBoolean() ? lease : 0)
+                                .build());
+            }
+            List<Object> content = contentOf(channel);
+            // Until the log has noted how far it is synced, damage to its last write cannot be told from a torn one.
+            Eventually.await(
+                    BOUND,
+                    () -> "the member's files are at rest",
+                    () -> FileTrees.isAtRest(member.dataDir().resolve("member/raft"), Duration.ofSeconds(2)));
+            return content;
+        } finally {
+            channel.shutdownNow();
+            member.kill();
+        }
+    }
+
+    private static Outcome outcomeOfStart(ProcessMember member, List<Object> had) {
+        try {
+            member.start();
+        } catch (ProcessMember.NotReady notReady) {
+            return endOf(member, Outcome.REFUSED);
+        }
+        ManagedChannel channel = member.channel();
+        try {
+            boolean same = contentOf(channel).equals(had);
+            member.kill();
+            return same ? Outcome.HARMLESS : Outcome.WRONG;
+        } catch (StatusRuntimeException noAnswer) {
+            var unused = member.endsWithin(BOUND);
+            return endOf(member, Outcome.STOPPED);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static Outcome endOf(ProcessMember member, Outcome told) {
+        if (member.isAlive()) {
+            member.kill();
+        }
+        return EXIT_CODES.contains(member.exitCode()) && !lastWords(member).isEmpty() ? told : Outcome.WRONG;
+    }
+
+    /** The last line in which it complains. */
+    private static String lastWords(ProcessMember member) {
+        return member.logOfThisStart()
+                .lines()
+                .filter(line -> line.matches("\\{\"level\":\"(error|fatal)\".*|metastore: .*"))
+                .reduce((earlier, later) -> later)
+                .orElse("");
+    }
+
+    /** The newest revision, all keys, the hash of all their versions, and the leases. */
+    private static List<Object> contentOf(ManagedChannel channel) {
+        RangeResponse keys = KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .range(RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).build());
+        int hash = MaintenanceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .hashKV(HashKVRequest.getDefaultInstance())
+                .getHash();
+        var leases = LeaseGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+                .getLeasesList();
+        return List.of(keys.getHeader().getRevision(), keys.getCount(), keys.getKvsList(), hash, Set.copyOf(leases));
+    }
+}

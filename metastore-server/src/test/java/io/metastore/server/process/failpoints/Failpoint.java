@@ -1,0 +1,137 @@
+package io.metastore.server.process.failpoints;
+
+import static io.metastore.server.process.failpoints.Occasion.ADDS_MEMBER;
+import static io.metastore.server.process.failpoints.Occasion.DEFRAGMENTS;
+import static io.metastore.server.process.failpoints.Occasion.GETS_SNAPSHOT;
+import static io.metastore.server.process.failpoints.Occasion.HANDS_OVER;
+import static io.metastore.server.process.failpoints.Occasion.JOINS;
+import static io.metastore.server.process.failpoints.Occasion.LEADS;
+import static io.metastore.server.process.failpoints.Occasion.RESTARTS;
+import static io.metastore.server.process.failpoints.Occasion.SENDS_BACKUP;
+import static io.metastore.server.process.failpoints.Occasion.SENDS_SNAPSHOT;
+import static io.metastore.server.process.failpoints.Occasion.SERVES;
+import static io.metastore.server.process.failpoints.Occasion.TAKES_THE_LEAD;
+import static io.metastore.server.process.failpoints.Occasion.WAS_DEPOSED;
+import static io.metastore.server.process.failpoints.Place.after;
+import static io.metastore.server.process.failpoints.Place.before;
+import static io.metastore.server.process.failpoints.Place.entry;
+import static io.metastore.server.process.failpoints.Place.exit;
+
+/** A place between two steps that belong together, where a crash at a random moment would seldom fall. */
+public enum Failpoint {
+    // Apply
+    APPLY_BEGINS(SERVES, entry("io.metastore.server.replication.Applier", "apply")),
+    COMMAND_APPLIED(SERVES, exit("io.metastore.server.replication.Applier", "applied")),
+    TXN_HAS_PUT(SERVES, after("io.metastore.storage.state.TxnEvaluator", "run", "put")),
+    REVOKE_HAS_DELETED_A_KEY(SERVES, after("io.metastore.storage.state.StateTxn", "revoke", "deleteRange")),
+    BATCH_TO_BE_WRITTEN(SERVES, before("io.metastore.storage.mvcc.MvccStore", "write", "write")),
+    BATCH_WRITTEN(SERVES, after("io.metastore.storage.mvcc.MvccStore", "write", "write")),
+    WATCHERS_TO_BE_TOLD(SERVES, before("io.metastore.storage.state.StateMachine", "commit", "tellListeners")),
+    CLIENTS_TO_BE_TOLD(SERVES, after("io.metastore.server.replication.Applier", "apply", "written")),
+
+    // Log
+    FORWARDED_ENTRY_PROPOSED(LEADS, after("io.metastore.server.replication.ProposalService", "handle", "propose")),
+    ENTRIES_TO_BE_APPENDED(LEADS, before("io.metastore.raft.log.SegmentedLog", "appendFrame", "write")),
+    ENTRIES_APPENDED(SERVES, after("io.metastore.raft.log.SegmentedLog", "appendFrame", "write")),
+    STABLE_MARK_TO_BE_WRITTEN(SERVES, before("io.metastore.raft.log.SegmentedLog", "noteStable", "write")),
+    LOG_TO_LOSE_ITS_PREFIX(SERVES, entry("io.metastore.raft.log.SegmentedLog", "truncatePrefix")),
+    LOG_HAS_LOST_ITS_PREFIX(SERVES, entry("io.metastore.raft.log.LogIndex", "truncatePrefix")),
+    LOG_TO_LOSE_ITS_SUFFIX(WAS_DEPOSED, entry("io.metastore.raft.log.SegmentedLog", "truncateSuffix")),
+    LOG_HAS_LOST_ITS_SUFFIX(WAS_DEPOSED, exit("io.metastore.raft.log.SegmentedLog", "truncateSuffix")),
+    LOG_RESET(GETS_SNAPSHOT, after("io.metastore.raft.log.SegmentedLog", "resetTo", "control")),
+
+    // Elections
+    VOTE_TO_BE_WRITTEN(TAKES_THE_LEAD, entry("io.metastore.raft.Vote", "write")),
+    VOTE_TO_BE_RENAMED(TAKES_THE_LEAD, before("io.metastore.raft.Vote", "write", "move")),
+    VOTE_WRITTEN(TAKES_THE_LEAD, exit("io.metastore.raft.Vote", "write")),
+    ELECTED_WITHOUT_AN_ENTRY(TAKES_THE_LEAD, before("com.alipay.sofa.jraft.core.NodeImpl", "becomeLeader", "flush")),
+    LEAD_GIVEN_UP(HANDS_OVER, exit("io.metastore.raft.ApplyLoop", "onLeaderStop")),
+
+    // Reads
+    READ_INDEX_FOUND(SERVES, before("io.metastore.raft.ReadBarrier", "found", "passReached")),
+    READ_TO_BE_DONE(SERVES, entry("io.metastore.raft.ReadBarrier$Read", "pass")),
+
+    // Snapshots that are taken
+    CHECKPOINT_TO_BE_MADE(SERVES, before("io.metastore.storage.engine.RocksEngine", "checkpoint", "createCheckpoint")),
+    CHECKPOINT_MADE(SERVES, entry("io.metastore.raft.SnapshotFiles", "finish")),
+    SNAPSHOT_MANIFEST_WRITTEN(SERVES, after("io.metastore.raft.SnapshotFiles", "finish", "write")),
+    SNAPSHOT_TO_BE_RENAMED(
+            SERVES,
+            before("com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", "close", "atomicMoveFile")),
+    SNAPSHOT_RENAMED(
+            SERVES,
+            after("com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", "close", "atomicMoveFile")),
+
+    // Snapshots that are sent
+    CHUNK_TO_BE_SENT(SENDS_SNAPSHOT, entry("io.metastore.raft.SnapshotPace", "reserve")),
+    FIRST_FILE_FETCHED(GETS_SNAPSHOT, after("io.metastore.raft.SnapshotFetch", "takeOver", "copy")),
+    ALL_FILES_FETCHED(GETS_SNAPSHOT, before("io.metastore.raft.SnapshotFetch", "takeOver", "forceAll")),
+    SNAPSHOT_VERIFIED(GETS_SNAPSHOT, entry("io.metastore.storage.state.StateMachine", "loadFrom")),
+    NEW_STATE_BESIDE_THE_OLD(GETS_SNAPSHOT, entry("io.metastore.storage.engine.Replacement", "swapIn")),
+    OLD_STATE_MOVED_AWAY(GETS_SNAPSHOT, after("io.metastore.storage.engine.Replacement", "swapIn", "move")),
+    NEW_STATE_IN_PLACE(
+            GETS_SNAPSHOT,
+            after("io.metastore.storage.engine.Replacement", "swapIn", "move").atCall(2)),
+    LEASES_TO_BE_RELOADED(GETS_SNAPSHOT, after("io.metastore.storage.state.StateMachine", "loadFrom", "restore")),
+
+    // Compaction
+    COMPACTION_TO_BE_SCHEDULED(SERVES, entry("io.metastore.storage.mvcc.Compactor", "schedule")),
+    SLICE_TO_BE_ERASED(SERVES, before("io.metastore.storage.mvcc.Erasure", "slice", "write")),
+    SLICE_ERASED(SERVES, after("io.metastore.storage.mvcc.Erasure", "slice", "write")),
+
+    // Watches
+    EVENTS_TO_BE_SENT(SERVES, entry("io.metastore.storage.watch.StreamWatches", "drainTouched")),
+    PROGRESS_TO_BE_TOLD(SERVES, entry("io.metastore.storage.watch.StreamWatches", "answerProgressIfProven")),
+    HISTORY_TO_BE_READ(RESTARTS, entry("io.metastore.storage.watch.CatchUp", "serveOneSlice")),
+    WATCHER_UP_TO_DATE(RESTARTS, entry("io.metastore.storage.watch.Lane", "join")),
+
+    // Leases
+    LEASES_PROMOTED(TAKES_THE_LEAD, after("io.metastore.server.lease.LeaseKeeper", "countIfLeading", "promote")),
+    LEASE_RENEWED(LEADS, after("io.metastore.server.lease.LeaseKeeper", "renewAsLeader", "renew")),
+    EXPIRY_TO_BE_PROPOSED(LEADS, entry("io.metastore.server.lease.LeaseKeeper", "proposeEnd")),
+
+    // Members
+    RAFT_MEMBERS_TO_BE_CHANGED(
+            ADDS_MEMBER, before("io.metastore.server.cluster.MembershipKeeper", "follow", "changeMembers")),
+    IDENTITY_TO_BE_RENAMED(JOINS, before("io.metastore.server.data.Identity", "write", "move")),
+
+    // Maintenance
+    BACKUP_PARTLY_SENT(SENDS_BACKUP, exit("io.metastore.server.grpc.SnapshotStream", "sendPart")),
+    FILES_TO_BE_DEFRAGMENTED(DEFRAGMENTS, before("io.metastore.storage.state.StateMachine", "defragment", "compact")),
+
+    // Start
+    STATE_OPENED(RESTARTS, after("io.metastore.storage.engine.RocksEngine", "open", "check")),
+    LAST_FRAME_TO_BE_REWRITTEN(
+            RESTARTS, before("io.metastore.raft.log.LogRecovery", "rewriteLastFrame", "writeRecords")),
+    FILES_CHECKED(RESTARTS, exit("io.metastore.raft.StartChecks", "run"));
+
+    private final Occasion occasion;
+
+    @SuppressWarnings("ImmutableEnumChecker") // a record of strings and numbers
+    private final Place place;
+
+    Failpoint(Occasion occasion, Place place) {
+        this.occasion = occasion;
+        this.place = place;
+    }
+
+    /** What has a member come by. */
+    public Occasion occasion() {
+        return occasion;
+    }
+
+    /** By which a {@link Trap} knows it; from 1. */
+    @SuppressWarnings("EnumOrdinal") // test and member have the same class
+    int number() {
+        return ordinal() + 1;
+    }
+
+    /** Its name in a jar. */
+    String classFile() {
+        return "/" + place.type().replace('.', '/') + ".class";
+    }
+
+    byte[] weave(byte[] classFile) {
+        return place.weave(classFile, number());
+    }
+}

@@ -1,0 +1,61 @@
+package io.metastore.server.process.failpoints;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.server.process.Eventually;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** That a failpoint still has its place, and that a trap holds whom it should. That members come by, they show themselves. */
+@Timeout(60)
+class FailpointTest {
+
+    @ParameterizedTest
+    @EnumSource
+    void aFailpointFindsItsPlace(Failpoint failpoint) throws IOException {
+        byte[] plain = classOf(failpoint);
+
+        assertThat(failpoint.weave(plain)).hasSizeGreaterThan(plain.length);
+    }
+
+    @Test
+    void aPlaceThatIsNotThereIsRefused() throws IOException {
+        byte[] another = classOf(Failpoint.VOTE_WRITTEN);
+
+        assertThatThrownBy(() -> Failpoint.APPLY_BEGINS.weave(another)).hasMessageContaining("there is no");
+    }
+
+    @Test
+    void aTrapHoldsAtWhatIsArmedAndNotTheNextProcess(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("trap");
+        Trap test = new Trap(file);
+        Trap member = new Trap(file);
+        test.arm(Failpoint.VOTE_WRITTEN);
+        member.standIfArmed(Failpoint.APPLY_BEGINS.number());
+        assertThat(test.isReached()).isFalse();
+
+        var thread = CompletableFuture.runAsync(() -> member.standIfArmed(Failpoint.VOTE_WRITTEN.number()));
+        Eventually.await(Duration.ofSeconds(30), () -> "it is reached", test::isReached);
+        new Trap(file).standIfArmed(Failpoint.VOTE_WRITTEN.number());
+        assertThat(thread).isNotDone();
+
+        test.disarm();
+        thread.get();
+        assertThat(test.isReached()).isFalse();
+    }
+
+    private static byte[] classOf(Failpoint failpoint) throws IOException {
+        try (InputStream in = FailpointTest.class.getResourceAsStream(failpoint.classFile())) {
+            return in.readAllBytes();
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package io.metastore.server.process.failpoints;
+
+import net.bytebuddy.jar.asm.ClassReader;
+import net.bytebuddy.jar.asm.ClassVisitor;
+import net.bytebuddy.jar.asm.ClassWriter;
+import net.bytebuddy.jar.asm.MethodVisitor;
+import net.bytebuddy.jar.asm.Opcodes;
+import net.bytebuddy.jar.asm.Type;
+
+/**
+ * Somewhere in a method: at its beginning, at its returns, or next to a call that it makes.
+ *
+ * @param type the binary name of the class
+ * @param callee the name of the method that is called; empty for a beginning and a return
+ * @param call which of the calls of that name, in the order of the code, from 1
+ */
+record Place(String type, String method, Side side, String callee, int call) {
+
+    enum Side {
+        ENTRY,
+        EXIT,
+        BEFORE,
+        AFTER
+    }
+
+    static Place entry(String type, String method) {
+        return new Place(type, method, Side.ENTRY, "", 0);
+    }
+
+    static Place exit(String type, String method) {
+        return new Place(type, method, Side.EXIT, "", 0);
+    }
+
+    static Place before(String type, String method, String callee) {
+        return new Place(type, method, Side.BEFORE, callee, 1);
+    }
+
+    static Place after(String type, String method, String callee) {
+        return new Place(type, method, Side.AFTER, callee, 1);
+    }
+
+    /** At a later call of the same name. */
+    Place atCall(int number) {
+        return new Place(type, method, side, callee, number);
+    }
+
+    /**
+     * The class with a call of {@link Trap#pass} here.
+     *
+     * @throws IllegalStateException if it has no such place
+     */
+    byte[] weave(byte[] classFile, int failpoint) {
+        ClassReader reader = new ClassReader(classFile);
+        ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
+        Weaver weaver = new Weaver(writer, this, failpoint);
+        reader.accept(weaver, 0);
+        if (!weaver.found) {
+            throw new IllegalStateException("there is no " + this);
+        }
+        return writer.toByteArray();
+    }
+
+    private static final class Weaver extends ClassVisitor {
+
+        private final Place place;
+        private final int failpoint;
+        private boolean found;
+
+        Weaver(ClassVisitor next, Place place, int failpoint) {
+            super(Opcodes.ASM9, next);
+            this.place = place;
+            this.failpoint = failpoint;
+        }
+
+        @Override
+        public MethodVisitor visitMethod(int access, String name, String type, String generic, String[] thrown) {
+            MethodVisitor next = super.visitMethod(access, name, type, generic, thrown);
+            return name.equals(place.method()) ? new InMethod(next) : next;
+        }
+
+        private final class InMethod extends MethodVisitor {
+
+            private int calls;
+
+            InMethod(MethodVisitor next) {
+                super(Opcodes.ASM9, next);
+            }
+
+            @Override
+            public void visitCode() {
+                super.visitCode();
+                passIf(place.side() == Side.ENTRY);
+            }
+
+            @Override
+            public void visitInsn(int opcode) {
+                passIf(place.side() == Side.EXIT && opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN);
+                super.visitInsn(opcode);
+            }
+
+            @Override
+            public void visitMethodInsn(int opcode, String owner, String name, String type, boolean ofInterface) {
+                if (name.equals(place.callee())) {
+                    calls++;
+                }
+                boolean meant = name.equals(place.callee()) && calls == place.call();
+                passIf(meant && place.side() == Side.BEFORE);
+                super.visitMethodInsn(opcode, owner, name, type, ofInterface);
+                passIf(meant && place.side() == Side.AFTER);
+            }
+
+            private void passIf(boolean here) {
+                if (here) {
+                    found = true;
+                    super.visitLdcInsn(failpoint);
+                    super.visitMethodInsn(
+                            Opcodes.INVOKESTATIC, Type.getInternalName(Trap.class), "pass", "(I)V", false);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.metastore.server.process.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.server.process.FileTrees;
+import io.metastore.server.process.Program;
+import io.metastore.server.process.history.Violation;
+import io.metastore.server.process.history.Violation.Rule;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.Collectors;
+
+/** The rounds of one test, as many and as long as the options {@code -Dfaults.*} say, and their report. */
+final class FaultSeries {
+
+    /** In which further rounds begin; zero for one round. */
+    static final Duration TIME = Duration.ofMinutes(Long.getLong("faults.minutes", 0));
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** What a machine that stands still can break. */
+    private static final Set<Rule> OF_TIME = Set.of(Rule.MAJORITY_SERVES, Rule.SERVES_AFTER_HEALING);
+
+    private final String name;
+    private final int snapshotCount;
+
+    /** A build may try a failed test again: with the same schedule. */
+    private final long firstSeed = Long.getLong("faults.seed", System.nanoTime() & 0xffff_ffffL);
+
+    /** That it finds nothing then does not undo what was found. */
+    private final List<Violation> foundBefore = new ArrayList<>();
+
+    FaultSeries(String name, int snapshotCount) {
+        this.name = name;
+        this.snapshotCount = snapshotCount;
+    }
+
+    /** @param schedules gives that of a seed */
+    FaultReport run(Program server, Path directory, LongFunction<List<FaultStep>> schedules) throws Exception {
+        assertThat(foundBefore).as("found by the attempt before").isEmpty();
+        Program program = server.withFlags("--snapshot-count=" + snapshotCount)
+                .withEnvironment("METASTORE_HEAP", "160m")
+                .withEnvironment("METASTORE_JAVA_OPTS", System.getProperty("faults.java", ""));
+        FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
+            Path own = directory.resolve("seed-" + seed);
+            System.out.printf("%s, seed %d, in %s%n", name, seed, own);
+            new FaultRound(program, own, new FaultRound.Plan(seed, schedules.apply(seed), true, PATIENCE), report)
+                    .run();
+            if (report.violations().isEmpty()) {
+                FileTrees.delete(own); // a long run would fill the disk
+            }
+        });
+        long began = System.nanoTime();
+        try {
+            run.run(Integer.getInteger("faults.clusters", 1), TIME, Long.getLong("faults.rounds", Long.MAX_VALUE));
+        } finally {
+            run.report().violations().stream()
+                    .filter(found -> !OF_TIME.contains(found.rule()))
+                    .forEach(foundBefore::add);
+            System.out.println(name + ", from seed " + firstSeed + ": " + run.report());
+        }
+        FaultReport report = run.report();
+        String how = "On %s, on %d processors, %d minutes, seeds %d to %d, `%s`:"
+                .formatted(
+                        LocalDate.now(),
+                        Runtime.getRuntime().availableProcessors(),
+                        Duration.ofNanos(System.nanoTime() - began).toMinutes(),
+                        firstSeed,
+                        firstSeed + report.rounds() - 1,
+                        options());
+        Optional.ofNullable(System.getProperty("faults.report"))
+                .ifPresent(file -> report.writeMarkdown(Path.of(file), how));
+        return report;
+    }
+
+    /** What this run was told, to be told again. */
+    private static String options() {
+        return System.getProperties().stringPropertyNames().stream()
+                .filter(name ->
+                        (name.startsWith("faults.") || name.equals("failpoints")) && !name.equals("faults.report"))
+                .sorted()
+                .map(name -> "-D%s=%s".formatted(name, System.getProperty(name)))
+                .collect(Collectors.joining(" "));
+    }
+}

@@ -76,8 +76,8 @@
     -->
     <test.seconds>1500</test.seconds>
     <test.itSeconds>2700</test.itSeconds>
-    <!-- For integration tests and their members. Most live for seconds, in which the optimizing compiler takes more than it gives. -->
-    <test.itCompiler>-XX:TieredStopAtLevel=1</test.itCompiler>
+    <!-- For tests and their members. Most live for seconds, in which the optimizing compiler takes more than it gives. -->
+    <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
     <test.itHeap>1g</test.itHeap>
     <xchart.version>4.0.3</xchart.version>
   </properties>
@@ -421,7 +421,9 @@
           <version>3.5.4</version>
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
-            <argLine>@{argLine} -ea -Xmx1g</argLine>
+            <!-- Two classes at a time: many wait for elections. In a JVM each, as they look at its threads and its log. -->
+            <forkCount>2</forkCount>
+            <argLine>@{argLine} -ea -Xmx1g ${test.compiler}</argLine>
             <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -432,7 +434,7 @@
           <version>3.5.4</version>
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
-            <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.itCompiler} -Dmetastore.java.opts=${test.itCompiler}</argLine>
+            <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.compiler} -Dmetastore.java.opts=${test.compiler}</argLine>
             <forkedProcessTimeoutInSeconds>${test.itSeconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <!-- Two classes at a time: they mostly wait for processes. A class that measures how others are served says @Isolated. -->

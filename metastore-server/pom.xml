@@ -351,7 +351,7 @@
       </activation>
       <properties>
         <test.excludedGroups>nothing</test.excludedGroups>
-        <test.itCompiler/>
+        <test.compiler/>
       </properties>
     </profile>
   </profiles>

@@ -80,6 +80,7 @@ final class RocksDatabase implements AutoCloseable {
         RocksDB.loadLibrary();
         try {
             Files.createDirectories(directory);
+            ManifestCheck.run(directory);
             return new RocksDatabase(directory, config);
         } catch (RocksDBException | IOException failure) {
             throw new EngineException(

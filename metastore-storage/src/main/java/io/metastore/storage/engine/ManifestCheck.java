@@ -1,0 +1,59 @@
+package io.metastore.storage.engine;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+
+/**
+ * Looks for the one damage of a manifest that RocksDB 11.8 does not report: a record whose type has become one of a recycled log, which
+ * one flipped bit does. RocksDB reads that record again and again, and never returns from opening. All else is left to it.
+ */
+final class ManifestCheck {
+    private static final int BLOCK_BYTES = 32 << 10;
+    /** Checksum, length, type (RocksDB: db/log_format.h). */
+    private static final int HEADER_BYTES = 7;
+
+    private static final int LENGTH_AT = 4;
+    private static final int TYPE_AT = 6;
+    private static final Set<Integer> RECYCLABLE_TYPES = Set.of(5, 6, 7, 8, 11, 131);
+
+    private ManifestCheck() {}
+
+    /** @throws IOException if the manifest that counts has such a record, or cannot be read */
+    static void run(Path directory) throws IOException {
+        Path current = directory.resolve("CURRENT");
+        if (!Files.isRegularFile(current)) {
+            return;
+        }
+        String name = Files.readString(current, StandardCharsets.ISO_8859_1).strip();
+        if (!name.matches("MANIFEST-[0-9]+") || !Files.isRegularFile(directory.resolve(name))) {
+            return;
+        }
+        Path manifest = directory.resolve(name);
+        try (InputStream in = Files.newInputStream(manifest)) {
+            long start = 0;
+            for (byte[] block = in.readNBytes(BLOCK_BYTES); block.length > 0; block = in.readNBytes(BLOCK_BYTES)) {
+                check(ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN), manifest, start);
+                start += block.length;
+            }
+        }
+    }
+
+    /** No record reaches beyond its block. */
+    private static void check(ByteBuffer block, Path manifest, long start) throws IOException {
+        int at = 0;
+        while (at + HEADER_BYTES <= block.limit()) {
+            int type = Byte.toUnsignedInt(block.get(at + TYPE_AT));
+            if (RECYCLABLE_TYPES.contains(type)) {
+                throw new IOException(
+                        "%s is damaged: a record of type %d at offset %d".formatted(manifest, type, start + at));
+            }
+            at += HEADER_BYTES + Short.toUnsignedInt(block.getShort(at + LENGTH_AT));
+        }
+    }
+}

@@ -112,7 +112,8 @@ class OpenCallsTest {
 
         calls.forEach(call -> call.stream.sendMessage(request));
 
-        // A connection that is closed while its client still sends is reset, and the reset may come before the reason is read.
+        // A connection that is closed while its client still sends is reset, and the reset may come before the reason
+        // is read.
         assertThat(calls.get(0).end.get().getCode()).isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
         awaitAllRoom();
     }

@@ -73,7 +73,10 @@ final class DamageFaults {
         flips.inflict();
         return flips + ", "
                 + noticedAndReplaced(
-                        step, victim, "(?s).*(Corruption|checksum mismatch|MANIFEST-[0-9]+ is damaged).*", said -> said.contains(STATE_REPLACED));
+                        step,
+                        victim,
+                        "(?s).*(Corruption|checksum mismatch|MANIFEST-[0-9]+ is damaged).*",
+                        said -> said.contains(STATE_REPLACED));
     }
 
     private static Random random(FaultStep step) {

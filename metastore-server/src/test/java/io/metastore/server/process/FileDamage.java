@@ -16,6 +16,7 @@ import java.util.Random;
 record FileDamage(Part part, Path file, String what) {
 
     private static final int SECTOR_BYTES = 512;
+    private static final int MOST_DRAWS = 100;
 
     /** Each is as likely to be met as the others, however few bytes it has. */
     enum Part {
@@ -60,13 +61,15 @@ record FileDamage(Part part, Path file, String what) {
         if (files.isEmpty()) {
             throw new AssertionError("no file of %s among %s".formatted(part, FileTrees.files(data)));
         }
-        Optional<String> what;
-        Path file;
-        do {
-            file = any(files, random);
-            what = change(any(List.of(Kind.values()), random), data.resolve(file), earlier.resolve(file), random);
-        } while (what.isEmpty());
-        return new FileDamage(part, file, what.get());
+        for (int draw = 0; draw < MOST_DRAWS; draw++) {
+            Path file = any(files, random);
+            Kind kind = any(List.of(Kind.values()), random);
+            Optional<String> what = change(kind, data.resolve(file), earlier.resolve(file), random);
+            if (what.isPresent()) {
+                return new FileDamage(part, file, what.get());
+            }
+        }
+        throw new AssertionError("nothing can be damaged in " + files);
     }
 
     /** Empty where that would change nothing. */

@@ -76,7 +76,7 @@ public record Identity(long clusterId, long memberId) {
         }
     }
 
-    /** One flipped bit makes another id of an id, and the member would wait for a cluster that does not know it. */
+    /** One flipped bit can make another id of an id, which reads as well. */
     private String checksum() {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(2 * Long.BYTES)

@@ -112,8 +112,8 @@ class OpenCallsTest {
 
         calls.forEach(call -> call.stream.sendMessage(request));
 
-        // A connection that is closed while its client still sends is reset, and the reset may come before the reason
-        // is read.
+        // UNAVAILABLE was seen once. Probably the connection, closed while its client still sent, was reset before
+        // the reason was read. Without the bound the call would not end at all.
         assertThat(calls.get(0).end.get().getCode()).isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
         awaitAllRoom();
     }

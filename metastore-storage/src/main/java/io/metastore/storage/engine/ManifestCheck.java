@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.Set;
 
 /**
- * Looks for the one damage of a manifest that RocksDB 11.8 does not report: a record whose type has become one of a recycled log, which
- * one flipped bit does. RocksDB reads that record again and again, and never returns from opening. All else is left to it.
+ * Looks for damage of a manifest on which RocksDB 11.8 hangs: a record whose type has become one of a recycled log, which
+ * one flipped bit does. RocksDB then keeps a core busy and does not return from opening. All else is left to it.
  */
 final class ManifestCheck {
     private static final int BLOCK_BYTES = 32 << 10;

@@ -35,6 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three members, each a process; each test leaves all three running. */
-@Timeout(120)
+@Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClusterIT {
 
@@ -50,14 +51,28 @@ class ClusterIT {
     /** Two who want to lead at the same moment try again, each time after an election timeout or two. */
     private static final Duration OUTAGE_BOUND = Duration.ofSeconds(15);
 
+    /** For some hundred puts one after the other, each synced twice, beside whatever else the build runs. */
+    private static final Duration SNAPSHOTS_BOUND = Duration.ofSeconds(120);
+
+    private static final int SNAPSHOT_COUNT = 100;
+
     private ProcessCluster cluster;
 
     @BeforeAll
     void start(@TempDir Path directory) {
         Program program = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
         cluster = new ProcessCluster(
-                        program.withFlags("--snapshot-count=200", "--snapshot-transfer-megabytes=4"), directory, 3)
+                        program.withFlags("--snapshot-count=" + SNAPSHOT_COUNT, "--snapshot-transfer-megabytes=4"),
+                        directory,
+                        3)
                 .start();
+    }
+
+    /** Else one test that fails would fail all after it. */
+    @AfterEach
+    void startWhoIsDown() {
+        cluster.members().stream().filter(member -> !member.isAlive()).forEach(ProcessMember::start);
+        cluster.members().stream().map(Channels::of).forEach(ManagedChannel::resetConnectBackoff);
     }
 
     @AfterAll
@@ -117,14 +132,7 @@ class ClusterIT {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         behind.kill();
-        // Not a number of puts: a leader that has just sent a snapshot puts off its next ones.
-        int taken = leader.snapshotsTaken();
-        Eventually.await(BOUND, () -> "the leader's log has lost what the other lacks", () -> {
-            for (int i = 0; i < 100; i++) {
-                put(leader, "k" + i, 20);
-            }
-            return leader.snapshotsTaken() >= taken + 3;
-        });
+        outgrowTheLog(leader, "k");
         int logged = behind.log().length();
 
         behind.start();
@@ -147,9 +155,7 @@ class ClusterIT {
                             .setValue(ByteString.copyFrom(value))
                             .build());
         }
-        for (int i = 0; i < 1000; i++) {
-            put(leader, "k" + i % 100, 20);
-        }
+        outgrowTheLog(leader, "k");
         Path snapshots = behind.dataDir().resolve("member/raft/snapshot");
         Path fetched = snapshots.resolve("temp");
         Eventually.Condition whole = () -> !Files.exists(fetched) && bytesIn(snapshots) >= 8 << 20;
@@ -162,6 +168,21 @@ class ClusterIT {
         behind.start();
 
         awaitEqualHashes();
+    }
+
+    /**
+     * Puts the key until the leader's log has lost all that it has now: with a snapshot it loses what the one before holds, and the
+     * first may be under way. No number of puts would do, for a leader that has just sent a snapshot, as in the test before, takes
+     * none for ten seconds.
+     */
+    private static void outgrowTheLog(ProcessMember leader, String key) {
+        int taken = leader.snapshotsTaken();
+        Eventually.await(SNAPSHOTS_BOUND, () -> "three snapshots; the log ends:\n" + leader.logTail(), () -> {
+            for (int i = 0; i < 2 * SNAPSHOT_COUNT; i++) {
+                put(leader, key, 20);
+            }
+            return leader.snapshotsTaken() >= taken + 3;
+        });
     }
 
     private static void killWhen(ProcessMember member, String step, Eventually.Condition reached) {
@@ -187,7 +208,7 @@ class ClusterIT {
     void aWatchOfTheFutureHearsNothingEarlierAtAMemberThatLagsBehind() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
-        long start = header(leader).getRevision() + 500;
+        long start = header(leader).getRevision() + SNAPSHOT_COUNT;
         RecordedWatch watch = RecordedWatch.start(
                 Channels.of(behind),
                 WatchCreateRequest.newBuilder()
@@ -199,9 +220,7 @@ class ClusterIT {
         int logged = behind.log().length();
         behind.pause();
         try {
-            for (int i = 0; i < 1000; i++) {
-                put(leader, "watched", 20);
-            }
+            outgrowTheLog(leader, "watched");
         } finally {
             behind.resume();
         }

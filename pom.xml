@@ -524,6 +524,12 @@
             <goals>
               <goal>prepare-agent</goal>
             </goals>
+            <configuration>
+              <!-- Else it rewrites every class of every library too, in each JVM of the tests. -->
+              <includes>
+                <include>io.metastore.*</include>
+              </includes>
+            </configuration>
           </execution>
           <execution>
             <id>report</id>

@@ -30,6 +30,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,11 +50,23 @@ class JwtTokensTest {
     private static final String RFC_KEY =
             "AyM1SysPpbyDfgZld3umj1qzKObwVMkoqQ-EstJQLr_T-1qS0gZH75aKtMN3Yj0iPS4hcgUuTwjAzZr1Z9CAow";
 
+    private static KeyPair rsa;
+    private static KeyPair otherRsa;
+
     @TempDir
     Path directory;
 
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
     private final AuthState auth = new AuthStore(new MemoryEngine()).state();
+
+    /** Once: each takes a second. */
+    @BeforeAll
+    static void makeRsaKeys() throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048);
+        rsa = generator.generateKeyPair();
+        otherRsa = generator.generateKeyPair();
+    }
 
     @ParameterizedTest
     @EnumSource(JwtAlgorithm.class)
@@ -85,7 +98,7 @@ class JwtTokensTest {
         String broken = token.substring(0, token.lastIndexOf('.') + 1)
                 + Base64.getUrlEncoder().withoutPadding().encodeToString(signature);
         assertThat(tokens.callerOf(broken, auth)).isNull();
-        assertThat(tokens(withPrivateKey(algorithm, pairFor(algorithm))).callerOf(token, auth))
+        assertThat(tokens(withPrivateKey(algorithm, otherPairFor(algorithm))).callerOf(token, auth))
                 .as("with another key")
                 .isNull();
     }
@@ -192,7 +205,7 @@ class JwtTokensTest {
         String both = withPrivateKey(algorithm, pair) + ",pub-key=";
 
         tokens(both + pem("PUBLIC KEY", pair.getPublic().getEncoded()));
-        Path others = pem("PUBLIC KEY", pairFor(algorithm).getPublic().getEncoded());
+        Path others = pem("PUBLIC KEY", otherPairFor(algorithm).getPublic().getEncoded());
         assertThatThrownBy(() -> tokens(both + others)).hasMessageStartingWith(EtcdError.KEY_MISMATCH.text());
     }
 
@@ -329,13 +342,17 @@ class JwtTokensTest {
 
     /** Null for a shared secret. */
     private static KeyPair pairFor(JwtAlgorithm algorithm) throws Exception {
+        return pairFor(algorithm, rsa);
+    }
+
+    private static KeyPair otherPairFor(JwtAlgorithm algorithm) throws Exception {
+        return pairFor(algorithm, otherRsa);
+    }
+
+    private static KeyPair pairFor(JwtAlgorithm algorithm, KeyPair ofRsa) throws Exception {
         return switch (algorithm.kind()) {
             case HMAC -> null;
-            case RSA -> {
-                KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-                generator.initialize(2048);
-                yield generator.generateKeyPair();
-            }
+            case RSA -> ofRsa;
             case EC -> {
                 KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
                 generator.initialize(new ECGenParameterSpec("secp%dr1".formatted(algorithm.curveBits())));

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What must not be there: after a member has stopped, and on the class path. */
 @Timeout(60)
+@Tag("member")
 class RaftLeftoversTest {
 
     /** Threads that jraft shares among all members of the JVM: they end by themselves within a minute. */

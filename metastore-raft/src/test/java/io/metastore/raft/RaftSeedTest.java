@@ -7,12 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member that begins with a state of its own making goes on from it. */
 @Timeout(60)
+@Tag("member")
 class RaftSeedTest {
     private static final long INDEX = 3;
     private static final long SUM = 40;

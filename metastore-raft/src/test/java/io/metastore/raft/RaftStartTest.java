@@ -16,12 +16,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member whose files are damaged, or do not belong together, does not start, and says why. */
 @Timeout(60)
+@Tag("member")
 class RaftStartTest {
 
     @TempDir

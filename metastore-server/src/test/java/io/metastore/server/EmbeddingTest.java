@@ -42,12 +42,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a program that embeds members is promised. */
 @Timeout(120)
+@Tag("member")
 class EmbeddingTest {
     @TempDir
     Path directory;

@@ -20,12 +20,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What members show of each other, beside what those of a real etcd do. */
 @Timeout(90)
+@Tag("member")
 class ClusterMetricsTest {
     @TempDir
     Path directory;

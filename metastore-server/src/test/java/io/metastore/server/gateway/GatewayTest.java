@@ -22,6 +22,7 @@ import java.util.Base64;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Calls through the gateway of a member in this JVM. What the answers look like is compared with etcd in DifferentialIT. */
 @Timeout(60)
+@Tag("member")
 class GatewayTest {
     private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
 

@@ -50,12 +50,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the audit log tells of the calls of real clients, and what it never does. */
 @Timeout(60)
+@Tag("member")
 class AuditTest {
     private static final String SECRET = "secret-value";
 

@@ -15,12 +15,14 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a watch may see: asked when it is created, and again whenever users or roles change. */
 @Timeout(60)
+@Tag("member")
 class AuthWatchTest {
     private EmbeddedMember member;
     private AuthFixture users;

@@ -58,6 +58,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +68,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is wrong is told with etcd's code and text, over a real connection, and the next request is served. */
 @Timeout(60)
+@Tag("member")
 class BadInputTest {
     @TempDir
     Path directory;

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients may have of a running member. Other machines are other addresses of the loopback device. */
 @Timeout(60)
+@Tag("member")
 class ClientBoundsTest {
     private static final String THIS_MACHINE = "127.0.0.1";
     private static final String ONE = "127.0.0.2";

@@ -18,12 +18,14 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Answers, refusals and their order are those of an etcd 3.7.3 that was asked the same. */
 @Timeout(60)
+@Tag("member")
 class DowngradeTest {
     @TempDir
     Path directory;

@@ -50,12 +50,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Maintenance.Snapshot as clients see it. */
 @Timeout(60)
+@Tag("member")
 class SnapshotStreamTest {
     private static final int PART_BYTES = 256 << 10;
     private static final int KEYS = 100;

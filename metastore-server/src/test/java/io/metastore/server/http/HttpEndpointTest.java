@@ -21,12 +21,14 @@ import java.util.Map;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The plain HTTP side of the port that gRPC clients use too. */
 @Timeout(30)
+@Tag("member")
 class HttpEndpointTest {
     @TempDir
     Path directory;

@@ -25,12 +25,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What one member shows, beside what a real etcd does; what is about other members is in {@code ClusterMetricsTest}. */
 @Timeout(60)
+@Tag("member")
 class EtcdMetricsTest {
     @TempDir
     Path directory;

@@ -20,7 +20,8 @@ public final class Binaries {
     /** The name of the packaged server as a {@link Program}. */
     static final String OURS = "metastore";
 
-    private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
+    /** The variable by which the launcher takes options for its JVM. */
+    public static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
 
     private Binaries() {}
 
@@ -76,6 +77,11 @@ public final class Binaries {
         return setting(JAVA_OPTIONS)
                 .map(options -> server.withEnvironment(JAVA_OPTIONS, options))
                 .orElse(server);
+    }
+
+    /** Those that the setting METASTORE_JAVA_OPTS has for the packaged server's JVM; may be empty. */
+    public static String javaOptions() {
+        return setting(JAVA_OPTIONS).orElse("");
     }
 
     /** A tool of the operating system that a fault needs. */

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
+@Tag("faults")
 class RandomDamageIT {
 
     private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);

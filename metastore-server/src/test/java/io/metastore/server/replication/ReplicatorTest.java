@@ -25,12 +25,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** On one of two members, while the other is away. */
 @Timeout(60)
+@Tag("member")
 class ReplicatorTest {
     private static final long SELF = 1;
     private static final long AWAY = 2;

@@ -69,6 +69,7 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,6 +79,7 @@ import org.slf4j.LoggerFactory;
 
 /** One port with TLS, asked by gRPC and HTTP clients with all kinds of certificates. */
 @Timeout(60)
+@Tag("member")
 class ClientTlsTest {
     /** A kind of record. */
     private static final byte HANDSHAKE = 22;

@@ -7,12 +7,14 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** We answer as the table says; {@link AuthIT} shows that etcd does. */
 @Timeout(120)
+@Tag("member")
 class AccessTableTest {
     @Test
     void everyCallerIsAnsweredAsTheTableSays(@TempDir Path directory) throws Exception {

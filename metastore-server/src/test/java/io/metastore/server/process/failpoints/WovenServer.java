@@ -29,12 +29,12 @@ public final class WovenServer {
         Path lib = home.resolve("lib");
         weave(lib);
         addTrap(lib.resolve("failpoints.jar"));
-        // What cannot be trained still runs.
-        new ProcessBuilder(home.resolve("bin/metastore").toString(), "train")
+        ProcessBuilder training = new ProcessBuilder(
+                        home.resolve("bin/metastore").toString(), "train")
                 .redirectErrorStream(true)
-                .redirectOutput(home.resolve("training.log").toFile())
-                .start()
-                .waitFor();
+                .redirectOutput(home.resolve("training.log").toFile());
+        training.environment().put(Binaries.JAVA_OPTIONS, Binaries.javaOptions());
+        training.start().waitFor(); // what cannot be trained still runs
         return Binaries.metastoreIn(home);
     }
 

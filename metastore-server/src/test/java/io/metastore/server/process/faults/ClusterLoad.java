@@ -45,7 +45,7 @@ final class ClusterLoad implements AutoCloseable {
     private static final int CLIENTS_TOGETHER = 3;
 
     /** Of everything. */
-    private static final int WATCHES_PER_MEMBER = Integer.getInteger("faults.watches", 1);
+    private static final int WATCHES_PER_MEMBER = Integer.getInteger("faults.watches", 2);
     /** Of a part of the keys, for a while. */
     private static final int SHORT_WATCHES = 60 * WATCHES_PER_MEMBER;
 

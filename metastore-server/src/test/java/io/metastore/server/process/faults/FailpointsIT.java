@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
  * each round, with {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET} at those. One that is not reached fails the run.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
+@Tag("faults")
+@Order(1) // the longest begins first
 class FailpointsIT {
 
     private static final int IN_EVERY_BUILD = 10;

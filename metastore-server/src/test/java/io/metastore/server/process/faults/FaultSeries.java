@@ -2,6 +2,7 @@ package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.process.Binaries;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.Program;
 import io.metastore.server.process.history.Violation;
@@ -46,7 +47,7 @@ final class FaultSeries {
         assertThat(foundBefore).as("found by the attempt before").isEmpty();
         Program program = server.withFlags("--snapshot-count=" + snapshotCount)
                 .withEnvironment("METASTORE_HEAP", "160m")
-                .withEnvironment("METASTORE_JAVA_OPTS", System.getProperty("faults.java", ""));
+                .withEnvironment(Binaries.JAVA_OPTIONS, System.getProperty("faults.java", Binaries.javaOptions()));
         FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
             Path own = directory.resolve("seed-" + seed);
             System.out.printf("%s, seed %d, in %s%n", name, seed, own);

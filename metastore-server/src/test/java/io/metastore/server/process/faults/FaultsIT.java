@@ -8,6 +8,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -22,9 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
  * in Markdown.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
+@Tag("faults")
+@Order(2)
 class FaultsIT {
 
-    private static final int SHORT_ROUND_STEPS = 8;
+    private static final int SHORT_ROUND_STEPS = 17;
     private static final int SNAPSHOT_COUNT = 500;
 
     private static final FaultSeries SERIES = new FaultSeries("faults", SNAPSHOT_COUNT);

@@ -11,9 +11,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,23 +23,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What {@link FaultsIT} looks for, it finds: packaged members with one defect each are caught. In the build two of them; with
+ * What {@link FaultsIT} looks for, it finds: packaged members with one defect each are caught. In the build one, by chance or by
+ * {@code -Dseed}; with
  * {@code -Dmutants=all} every one, and with {@code -Dmutants=EVENT_DROPPED,PUT_SKIPPED} those. With
  * {@code -Dmutants.unchanged=true} the server as it is runs the same seeds, and passes. {@code -Dmutants.seed=N} gives the
  * schedules of that seed again.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
+@Tag("faults")
 class MutantsIT {
 
-    private static final String IN_EVERY_BUILD = "COMPARE_IGNORED,EVENT_DROPPED";
     private static final List<String> ROWS = new ArrayList<>();
 
     private static Stream<MutantTrial> trials() {
-        String chosen = System.getProperty("mutants", IN_EVERY_BUILD);
+        String chosen = System.getProperty("mutants", anyOne().name());
         Map<Mutant, MutantTrial> all = MutantTrial.all();
         return chosen.equals("all")
                 ? all.values().stream()
                 : Stream.of(chosen.split(",", -1)).map(Mutant::valueOf).map(all::get);
+    }
+
+    private static Mutant anyOne() {
+        Random random = new Random(Long.getLong("seed", System.nanoTime()));
+        return Mutant.values()[random.nextInt(Mutant.values().length)];
     }
 
     @ParameterizedTest

@@ -177,12 +177,16 @@ class ClusterIT {
      */
     private static void outgrowTheLog(ProcessMember leader, String key) {
         int taken = leader.snapshotsTaken();
-        Eventually.await(SNAPSHOTS_BOUND, () -> "three snapshots; the log ends:\n" + leader.logTail(), () -> {
+        long deadline = System.nanoTime() + SNAPSHOTS_BOUND.toNanos();
+        while (leader.snapshotsTaken() < taken + 3) {
+            if (System.nanoTime() - deadline > 0) {
+                throw new AssertionError(
+                        "no three snapshots within %s; the log ends:%n%s".formatted(SNAPSHOTS_BOUND, leader.logTail()));
+            }
             for (int i = 0; i < 2 * SNAPSHOT_COUNT; i++) {
                 put(leader, key, 20);
             }
-            return leader.snapshotsTaken() >= taken + 3;
-        });
+        }
     }
 
     private static void killWhen(ProcessMember member, String step, Eventually.Condition reached) {

@@ -23,8 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What {@link FaultsIT} looks for, it finds: packaged members with one defect each are caught. In the build one, by chance or by
- * {@code -Dseed}; with
+ * What {@link FaultsIT} looks for, it finds: packaged members with one defect each are caught. In the build one, by chance; with
  * {@code -Dmutants=all} every one, and with {@code -Dmutants=EVENT_DROPPED,PUT_SKIPPED} those. With
  * {@code -Dmutants.unchanged=true} the server as it is runs the same seeds, and passes. {@code -Dmutants.seed=N} gives the
  * schedules of that seed again.
@@ -33,19 +32,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("faults")
 class MutantsIT {
 
+    /** Drawn once: a build that tries a failed test again must not get by with another. */
+    private static final Mutant BY_CHANCE = Mutant.values()[new Random().nextInt(Mutant.values().length)];
+
     private static final List<String> ROWS = new ArrayList<>();
 
     private static Stream<MutantTrial> trials() {
-        String chosen = System.getProperty("mutants", anyOne().name());
+        String chosen = System.getProperty("mutants", BY_CHANCE.name());
         Map<Mutant, MutantTrial> all = MutantTrial.all();
         return chosen.equals("all")
                 ? all.values().stream()
                 : Stream.of(chosen.split(",", -1)).map(Mutant::valueOf).map(all::get);
-    }
-
-    private static Mutant anyOne() {
-        Random random = new Random(Long.getLong("seed", System.nanoTime()));
-        return Mutant.values()[random.nextInt(Mutant.values().length)];
     }
 
     @ParameterizedTest

@@ -159,8 +159,12 @@ public final class CommandCodec {
                     "a log entry of format %d; this release reads format %d".formatted(parsed.getFormat(), FORMAT));
         }
         List<Command> commands = new ArrayList<>(parsed.getCommandsCount());
-        for (LogCommand command : parsed.getCommandsList()) {
-            commands.add(commandOf(command));
+        try {
+            for (LogCommand command : parsed.getCommandsList()) {
+                commands.add(commandOf(command));
+            }
+        } catch (IllegalArgumentException noSuchCommand) {
+            throw new UnreadableEntryException("a command that no member makes", noSuchCommand);
         }
         return new EntryCommands(parsed.getMemberId(), parsed.getSequence(), commands);
     }

@@ -159,6 +159,20 @@ class CommandCodecTest {
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
+    @Test
+    void anEntryWithAPasswordIsUnreadable() {
+        byte[] entry = LogEntry.newBuilder()
+                .setFormat(CommandCodec.FORMAT)
+                .addCommands(LogCommand.newBuilder()
+                        .setAuthUserAdd(AuthUserAddRequest.newBuilder().setPassword("secret")))
+                .build()
+                .toByteArray();
+
+        assertThatThrownBy(() -> decode(entry))
+                .isInstanceOf(UnreadableEntryException.class)
+                .hasMessageNotContaining("secret");
+    }
+
     @ParameterizedTest
     @MethodSource("commands")
     void aCommandComesBackAsItWent(Command command) {

@@ -231,11 +231,15 @@ public final class ProcessMember implements AutoCloseable {
 
     /** A new channel to the client listener, without retries; the caller closes it. */
     public ManagedChannel channel() {
+        return channelBuilder().build();
+    }
+
+    /** Of a channel as {@link #channel} makes it. */
+    public NettyChannelBuilder channelBuilder() {
         return NettyChannelBuilder.forAddress("127.0.0.1", clientPort)
                 .usePlaintext()
                 .disableRetry()
-                .maxInboundMessageSize(256 << 20)
-                .build();
+                .maxInboundMessageSize(256 << 20);
     }
 
     /** What the process said since its last start. */

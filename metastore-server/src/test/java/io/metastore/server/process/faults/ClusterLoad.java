@@ -12,12 +12,14 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.LoadClient;
 import io.metastore.server.process.ProcessCluster;
-import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.RecordedWatch;
 import io.metastore.server.process.Workload;
 import io.metastore.server.process.history.Call;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.LeaseUse;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -55,6 +57,8 @@ final class ClusterLoad implements AutoCloseable {
     private static final long HOUSEKEEPING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final Random random;
+    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final List<ClientLink> links = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<ManagedChannel> watchChannels = new ArrayList<>();
     /** Those that run by themselves, by what they work on. */
@@ -84,8 +88,9 @@ final class ClusterLoad implements AutoCloseable {
         int size = cluster.members().size();
         acknowledgedWrites = new AtomicLongArray(size);
         lives = new AtomicIntegerArray(size);
-        cluster.members().stream().map(ProcessMember::channel).forEach(channels::add);
-        cluster.members().stream().map(ProcessMember::channel).forEach(watchChannels::add);
+        cluster.members().forEach(member -> links.add(new ClientLink(member, loops)));
+        links.stream().map(ClientLink::channel).forEach(channels::add);
+        links.stream().map(ClientLink::channel).forEach(watchChannels::add);
         leadership = new Leadership(channels);
         for (int i = 0; i < size; i++) {
             probes.add(onDemand(size * (CLIENTS_PER_MEMBER + 1) + i, "probe" + i, i));
@@ -230,6 +235,10 @@ final class ClusterLoad implements AutoCloseable {
         return probe.call(id, put).outcome() == Outcome.FAILED;
     }
 
+    ClientLink linkTo(int member) {
+        return links.get(member);
+    }
+
     ManagedChannel channel(int member) {
         return channels.get(member);
     }
@@ -274,6 +283,7 @@ final class ClusterLoad implements AutoCloseable {
         compactions.stop();
         channels.forEach(ManagedChannel::shutdownNow);
         watchChannels.forEach(ManagedChannel::shutdownNow);
+        loops.shutdownGracefully();
     }
 
     private void count(int member, Call call) {

@@ -22,8 +22,25 @@ enum FaultKind {
     /** The leader and one follower do not reach each other; the other follower reaches both. */
     LEADER_AND_FOLLOWER_APART,
     ALL_ALONE,
+    /** Of five: the leader keeps one follower, and the other three each other. */
+    LEADER_IN_MINORITY,
+    /** Of five: two followers have only each other. */
+    FOLLOWERS_IN_MINORITY,
+    /** Of five: two and two do not reach each other, and all reach the fifth. */
+    BRIDGE,
+    /** Of five: each reaches its two neighbours, so each sees a majority and no two see the same. */
+    RING,
+    /** The clients of one member get no answers; in half of the cases their calls are lost too. */
+    CLIENTS_CUT,
     SLOW_LEADER,
     SLOW_NETWORK,
+    /** Killed, and again while it starts. */
+    KILL_AGAIN_AT_START,
+    /** The leader, and its successor as soon as that says that it leads. */
+    KILL_NEXT_LEADER_TOO,
+    KILL_LEADER_ON_SLOW_NETWORK,
+    /** A follower is alone, and is let back when the leader is dead. */
+    KILL_LEADER_WHILE_FOLLOWER_LAGS,
     /** What was not yet on the leader's disk is gone. */
     POWER_CUT_LEADER(Means.DISKS),
     POWER_CUT_FOLLOWER(Means.DISKS),
@@ -63,6 +80,14 @@ enum FaultKind {
     /** What the machine must have for it. */
     Means means() {
         return means;
+    }
+
+    /** Whether it can happen to so many members. Among three the shapes of five are others of this list, or cut nothing. */
+    boolean fits(int members) {
+        return switch (this) {
+            case LEADER_IN_MINORITY, FOLLOWERS_IN_MINORITY, BRIDGE, RING -> members == 5;
+            default -> true;
+        };
     }
 
     /** Whether its step has to name a failpoint. */

@@ -201,7 +201,7 @@ final class FaultReport {
         line(text, "%s", totals());
         injections.forEach((kind, effects) -> line(
                 text,
-                "  %-26s %3d injected and verified, last by: %s",
+                "  %-31s %3d injected and verified, last by: %s",
                 kind,
                 effects.size(),
                 effects.get(effects.size() - 1)));

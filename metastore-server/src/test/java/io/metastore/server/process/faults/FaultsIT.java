@@ -37,6 +37,7 @@ class FaultsIT {
     void clientsSeeOneHistoryWhateverHappens(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         Set<FaultKind> kinds = Means.possible(directory);
+        kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS));
         Optional.ofNullable(System.getProperty("faults.kinds"))
                 .ifPresent(names -> kinds.retainAll(
                         Stream.of(names.split(",", -1)).map(FaultKind::valueOf).toList()));

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * All links between members: a proxy stands before each member's peer listener, the members advertise the proxies. Members
@@ -61,6 +63,27 @@ final class PeerNetwork implements AutoCloseable {
     /** The links that reach the member. */
     List<Link> into(int member) {
         return others(member).stream().map(other -> link(other, member)).toList();
+    }
+
+    /** The links that leave or reach any of these members. */
+    List<Link> around(Set<Integer> some) {
+        return where(link -> some.contains(link.from()) || some.contains(link.to()));
+    }
+
+    /** The links from one side to the other, and back. */
+    List<Link> between(Set<Integer> side, Set<Integer> other) {
+        return where(link -> (side.contains(link.from()) && other.contains(link.to()))
+                || (other.contains(link.from()) && side.contains(link.to())));
+    }
+
+    /** All links but those between neighbours, where the members stand in a ring by their numbers. */
+    List<Link> acrossTheRing() {
+        int size = members.size();
+        return where(link -> (link.from() + 1) % size != link.to() && (link.to() + 1) % size != link.from());
+    }
+
+    private List<Link> where(Predicate<Link> chosen) {
+        return all().stream().filter(chosen).toList();
     }
 
     List<Link> all() {

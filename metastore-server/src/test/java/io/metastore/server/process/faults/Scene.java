@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The cluster and its clients, as faults meet them; sees that those serve who should, while a fault lasts and after it. */
@@ -22,6 +24,8 @@ final class Scene {
     static final Duration WORK_BOUND = Duration.ofSeconds(60);
 
     private static final Duration SERVING_BOUND = Duration.ofSeconds(30);
+    /** The longest that a member waits for its leader, by default. */
+    private static final Duration ELECTION = Duration.ofSeconds(2);
 
     private final ProcessCluster cluster;
     private final ClusterLoad load;
@@ -78,10 +82,18 @@ final class Scene {
     }
 
     String awaitOtherLeader(FaultStep step, int leader) {
-        Eventually.await(EFFECT_BOUND, () -> step + ": another leader than " + leader, () -> load.leadership()
-                .among(othersThan(Set.of(leader)))
-                .isPresent());
+        awaitLeaderAmong(step, othersThan(Set.of(leader)));
         return "another leader";
+    }
+
+    /** Answers the first of these that says it leads. */
+    int awaitLeaderAmong(FaultStep step, Set<Integer> members) {
+        int[] found = new int[1];
+        Eventually.await(EFFECT_BOUND, () -> step + ": a leader among " + members, () -> {
+            found[0] = load.leadership().among(members).orElse(-1);
+            return found[0] >= 0;
+        });
+        return found[0];
     }
 
     /** The fault goes on for its time, and until those whom it leaves alone have acknowledged writes. */
@@ -91,6 +103,23 @@ final class Scene {
             awaitWrites(step, othersThan(victims), Rule.MAJORITY_SERVES, () -> {});
         }
         Eventually.holds(step.lasting(), () -> System.nanoTime() - end > 0);
+    }
+
+    /** As {@link #last}, where it is open which members serve. Answers those that have acknowledged writes at its end. */
+    List<Integer> lastWithAnyMajority(FaultStep step) {
+        // Until then a write may be acknowledged that was agreed on before, and those who miss the leader have not yet
+        // stood up.
+        LockSupport.parkNanos(step.lasting().plus(ELECTION).toNanos());
+        Map<Integer, Long> before = acknowledgedWrites(everyone());
+        Supplier<List<Integer>> serving = () -> everyone().stream()
+                .filter(member -> load.acknowledgedWrites(member) > before.get(member))
+                .toList();
+        if (!Eventually.holds(SERVING_BOUND, () -> serving.get().size() > before.size() / 2)) {
+            violated(
+                    Rule.MAJORITY_SERVES,
+                    "%s: within %s writes were acknowledged at %s only".formatted(step, SERVING_BOUND, serving.get()));
+        }
+        return serving.get();
     }
 
     void awaitAllServe(FaultStep step) {
@@ -103,8 +132,7 @@ final class Scene {
     }
 
     private void awaitWrites(FaultStep step, Set<Integer> members, Rule rule, Runnable meanwhile) {
-        Map<Integer, Long> before =
-                members.stream().collect(Collectors.toMap(member -> member, load::acknowledgedWrites));
+        Map<Integer, Long> before = acknowledgedWrites(members);
         for (int member : members) {
             Eventually.holds(SERVING_BOUND, () -> {
                 boolean hadEnded = !member(member).isAlive();
@@ -118,6 +146,10 @@ final class Scene {
                         "%s: no write at member %d was acknowledged within %s".formatted(step, member, SERVING_BOUND));
             }
         }
+    }
+
+    private Map<Integer, Long> acknowledgedWrites(Set<Integer> members) {
+        return members.stream().collect(Collectors.toMap(member -> member, load::acknowledgedWrites));
     }
 
     static void require(boolean effective, FaultStep step, String what) {

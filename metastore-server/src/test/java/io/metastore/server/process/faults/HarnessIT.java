@@ -1,0 +1,73 @@
+package io.metastore.server.process.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.server.process.Binaries;
+import io.metastore.server.process.ProcessCluster;
+import io.metastore.server.process.Program;
+import io.metastore.server.process.history.Violation;
+import io.metastore.server.process.history.Violation.Rule;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The load, the faults and the checks of {@link FaultsIT}, where it is known what they have to say. */
+@Tag("compat")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+class HarnessIT {
+
+    private static final long SEED = 7;
+    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    /** They break nothing, and give the clients some seconds. */
+    private static final List<FaultKind> HARMLESS = List.of(FaultKind.SLOW_LEADER, FaultKind.SLOW_LEADER);
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    Path directory;
+
+    @Test
+    void nothingIsFoundOnThreeMembersOfEtcd() {
+        FaultReport report = round(Binaries.etcd());
+
+        assertThat(report.operations()).isPositive();
+        assertThat(report.violations()).as("%s", report).isEmpty();
+    }
+
+    /** Its progress responses overtake events (etcd issue 15220). Most often its members come to differ too. */
+    @Test
+    void threeMembersOfAnOldEtcdAreCaught() {
+        assertThat(round(Binaries.oldEtcd()).violations())
+                .extracting(Violation::rule)
+                .contains(Rule.WATCH_PROGRESS_IS_A_BOOKMARK);
+    }
+
+    @Test
+    void aPartitionThatCutsNothingFailsTheRun() {
+        FaultStep step =
+                FaultStep.inOrder(SEED, List.of(FaultKind.LEADER_ALONE)).get(0);
+        try (PeerNetwork network = new PeerNetwork();
+                MemberMachines machines = MemberMachines.make(directory, 3, List.of(step));
+                ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
+            cluster.members().forEach(network::proxyOf); // which nobody is told of
+            try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false)) {
+                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines);
+
+                assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("stops something");
+            }
+        }
+    }
+
+    private FaultReport round(Program program) {
+        FaultReport report = new FaultReport();
+        FaultRound.Plan plan = new FaultRound.Plan(SEED, FaultStep.inOrder(SEED, HARMLESS), true, PATIENCE);
+        new FaultRound(program, directory, plan, report).run();
+        System.out.println(program.name() + ": " + report);
+        return report;
+    }
+}

@@ -1,0 +1,70 @@
+package io.metastore.server.process.faults;
+
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.ProcessMember;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+
+/** Processes are killed, or paused. */
+final class KillFaults {
+
+    private final Scene scene;
+    private final ClusterLoad load;
+    private int killed;
+
+    KillFaults(Scene scene) {
+        this.scene = scene;
+        this.load = scene.load();
+    }
+
+    /** How many processes kill -9 has ended and nothing else: those without power, or damaged then, are not among them. */
+    int killed() {
+        return killed;
+    }
+
+    String kill(FaultStep step, Set<Integer> doomed, int leader) {
+        String effect = end(step, doomed);
+        if (step.kind() == FaultKind.KILL_LEADER) {
+            effect += ", " + scene.awaitOtherLeader(step, leader);
+        }
+        scene.last(step, doomed);
+        scene.restart(step, doomed);
+        return effect;
+    }
+
+    /** Leaves them down. */
+    String end(FaultStep step, Set<Integer> doomed) {
+        scene.kill(doomed);
+        killed += doomed.size();
+        doomed.forEach(member -> Scene.require(!load.answers(member, true), step, "killed and answers"));
+        return "exit codes "
+                + doomed.stream().map(i -> scene.member(i).exitCode()).toList();
+    }
+
+    String pause(FaultStep step, int victim, int leader) {
+        scene.member(victim).pause();
+        String effect;
+        try {
+            Eventually.await(
+                    Scene.EFFECT_BOUND, () -> "the process is stopped", () -> stateOf(scene.member(victim)) == 'T');
+            Scene.require(!load.answers(victim, true), step, "paused and answers");
+            effect = "process state T, no answer";
+            if (victim == leader) {
+                effect += ", " + scene.awaitOtherLeader(step, leader);
+            }
+            scene.last(step, Set.of(victim));
+        } finally {
+            scene.member(victim).resume();
+        }
+        scene.awaitAllServe(step);
+        return effect;
+    }
+
+    /** One letter, as the kernel gives it: R, S, T and others. */
+    private static char stateOf(ProcessMember member) throws IOException {
+        String stat = Files.readString(Path.of("/proc", Long.toString(member.pid()), "stat"));
+        return stat.charAt(stat.lastIndexOf(')') + 2);
+    }
+}

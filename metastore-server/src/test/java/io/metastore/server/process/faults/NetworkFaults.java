@@ -1,0 +1,130 @@
+package io.metastore.server.process.faults;
+
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.history.Violation.Rule;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Links are cut or slow: between members, or between a member and its clients. */
+final class NetworkFaults {
+
+    private final Scene scene;
+    private final ClusterLoad load;
+    private final PeerNetwork network;
+
+    NetworkFaults(Scene scene, PeerNetwork network) {
+        this.scene = scene;
+        this.load = scene.load();
+        this.network = network;
+    }
+
+    /** These members, cut off by these links, are no majority: they must not read, and the others must serve. */
+    String cutOff(FaultStep step, Set<Integer> victims, Collection<Link> links, int leader) {
+        return healed(step, whileCut(step, links, () -> {
+            List<String> seen = new ArrayList<>();
+            if (victims.contains(leader) && step.kind().leavesMajority()) {
+                scene.awaitLeaderAmong(step, scene.othersThan(victims));
+                seen.add(", another leader");
+            }
+            victims.forEach(victim -> seen.add(askCutOff(step, victim)));
+            scene.last(step, victims);
+            return String.join("", seen);
+        }));
+    }
+
+    private String askCutOff(FaultStep step, int victim) {
+        if (!load.answers(victim, false)) {
+            return ", no linearizable read of member %d".formatted(victim);
+        }
+        scene.violated(Rule.MINORITY_DOES_NOT_ANSWER, "%s: member %d reads alone".formatted(step, victim));
+        return ", but member %d reads alone".formatted(victim);
+    }
+
+    /** All but the victim must serve. */
+    String partition(FaultStep step, Collection<Link> links, int victim) {
+        return healed(step, whileCut(step, links, () -> {
+            scene.last(step, Set.of(victim));
+            return "";
+        }));
+    }
+
+    /** There are several majorities, and one of them must serve. */
+    String overlap(FaultStep step, Collection<Link> links) {
+        return healed(step, whileCut(step, links, () -> ", writes at members " + scene.lastWithAnyMajority(step)));
+    }
+
+    String shutOut(FaultStep step, int leader) {
+        PeerProxy door = network.proxyBefore(leader);
+        door.shut();
+        Eventually.await(Scene.EFFECT_BOUND, () -> step + " refuses somebody", () -> door.refused() > 0);
+        String other = scene.awaitOtherLeader(step, leader);
+        scene.last(step, Set.of(leader));
+        String effect = "%d connections refused, %s".formatted(door.refused(), other);
+        network.heal();
+        return healed(step, effect);
+    }
+
+    String slow(FaultStep step, Collection<Link> links) {
+        return healed(step, whileSlow(step, links, () -> {
+            scene.last(step, Set.of());
+            return "";
+        }));
+    }
+
+    String cutClients(FaultStep step, int victim) {
+        ClientLink link = load.linkTo(victim);
+        long before = link.lostBytes();
+        link.cut(step.reset());
+        Scene.require(!load.answers(victim, true), step, "cut off and answers");
+        Eventually.await(Scene.EFFECT_BOUND, () -> step + " loses something", () -> link.lostBytes() > before);
+        scene.last(step, Set.of(victim));
+        String effect = "%d bytes of %s lost, no answer"
+                .formatted(link.lostBytes() - before, step.reset() ? "calls" : "answers");
+        link.mend();
+        return healed(step, effect);
+    }
+
+    /** Cuts, has something done meanwhile, and mends. Answers what was seen of the cut, and what that answers. */
+    String whileCut(FaultStep step, Collection<Link> links, Supplier<String> meanwhile) {
+        network.set(links, step.reset() ? Link.State.CUT : Link.State.HELD, Duration.ZERO);
+        Map<Link, Link.Counts> before = counts(links);
+        Eventually.await(Scene.EFFECT_BOUND, () -> step + " stops something", () -> links.stream()
+                .anyMatch(link -> link.counts().stopped() > before.get(link).stopped()));
+        String seen = meanwhile.get();
+        before.forEach((link, counts) ->
+                Scene.require(link.counts().passed() == counts.passed(), step, "bytes passed on " + link));
+        network.heal();
+        return "%s on %d links, none passed%s"
+                .formatted(step.reset() ? "connections reset" : "bytes held", links.size(), seen);
+    }
+
+    /** As {@link #whileCut}. */
+    String whileSlow(FaultStep step, Collection<Link> links, Supplier<String> meanwhile) {
+        long before = delayed(links);
+        network.set(links, Link.State.SLOW, step.delay());
+        Eventually.await(Scene.EFFECT_BOUND, () -> step + " delays something", () -> delayed(links) > before);
+        String seen = meanwhile.get();
+        network.heal();
+        return "%d pieces late by %d ms each%s"
+                .formatted(delayed(links) - before, step.delay().toMillis(), seen);
+    }
+
+    private String healed(FaultStep step, String effect) {
+        scene.awaitAllServe(step);
+        return effect;
+    }
+
+    private static long delayed(Collection<Link> links) {
+        return links.stream().mapToLong(link -> link.counts().delayed()).sum();
+    }
+
+    private static Map<Link, Link.Counts> counts(Collection<Link> links) {
+        return links.stream().collect(Collectors.toMap(link -> link, Link::counts));
+    }
+}

@@ -40,12 +40,15 @@
     <disruptor.version>4.0.0</disruptor.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <!-- True for a search, see docs/testing.md. -->
+    <fuzz.hooks>false</fuzz.hooks>
     <!-- Behind grpc.version: of 1.84 and 1.85, Central has no linux-x86_64 executable of protoc-gen-grpc-java. Stubs of
          an older generator run on a newer library. -->
     <grpc-codegen.version>1.83.1</grpc-codegen.version>
     <grpc.version>1.85.1</grpc.version>
     <gson.version>2.15.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <jctools.version>4.0.7</jctools.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jmh.version>1.37</jmh.version>
@@ -53,6 +56,7 @@
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.13.4</junit.version>
+    <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.18</logback.version>
     <logstash-encoder.version>8.1</logstash-encoder.version>
     <maven.compiler.release>17</maven.compiler.release>
@@ -287,6 +291,16 @@
         <version>${jqwik.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.code-intelligence</groupId>
+        <artifactId>jazzer-junit</artifactId>
+        <version>${jazzer.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.lincheck</groupId>
+        <artifactId>lincheck</artifactId>
+        <version>${lincheck.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit-junit5</artifactId>
         <version>${archunit.version}</version>
@@ -423,7 +437,8 @@
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <!-- Two classes at a time: many wait for elections. In a JVM each, as they look at its threads and its log. -->
             <forkCount>2</forkCount>
-            <argLine>@{argLine} -ea -Xmx1g ${test.compiler}</argLine>
+            <!-- Lincheck looks into comparators. Jazzer's hooks would stay in the classes of all tests that follow. -->
+            <argLine>@{argLine} -ea -Xmx1g ${test.compiler} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
             <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
           </configuration>

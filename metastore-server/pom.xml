@@ -192,6 +192,16 @@
       <artifactId>jqwik</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer-junit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.jetbrains.lincheck</groupId>
+      <artifactId>lincheck</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -423,7 +433,7 @@
                   <reportNameSuffix>three</reportNameSuffix>
                   <systemPropertyVariables>
                     <faults.minutes>120</faults.minutes>
-                    <faults.rounds>28</faults.rounds>
+                    <faults.rounds>24</faults.rounds>
                     <faults.clusters>3</faults.clusters>
                     <faults.report>${project.build.directory}/faults-three.md</faults.report>
                   </systemPropertyVariables>

@@ -186,6 +186,11 @@ public final class ProcessMember implements AutoCloseable {
         signal("QUIT");
     }
 
+    /** Since its last start. */
+    public boolean hasBeenReady() {
+        return logOfThisStart().contains(READY);
+    }
+
     public boolean isAlive() {
         return process != null && process.isAlive();
     }

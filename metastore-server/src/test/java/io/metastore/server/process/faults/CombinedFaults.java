@@ -1,13 +1,15 @@
 package io.metastore.server.process.faults;
 
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.ProcessMember;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /** A fault while another lasts, or while the cluster recovers from another. */
 final class CombinedFaults {
 
-    /** Times the step's delay: from 0.1 to 1.1 s, about as long as a start takes on a machine with nothing else to do. */
-    private static final int DELAYS_OF_A_START = 5;
+    /** What a member says before it opens its data. */
+    private static final String STARTING = "\"starting\"";
 
     private final Scene scene;
     private final KillFaults kills;
@@ -24,15 +26,20 @@ final class CombinedFaults {
     String killAgainAtStart(FaultStep step, int victim) {
         String first = kills.end(step, Set.of(victim));
         scene.last(step, Set.of(victim));
-        scene.member(victim).launch();
-        var starting = step.delay().multipliedBy(DELAYS_OF_A_START);
-        LockSupport.parkNanos(starting.toNanos());
-        if (!scene.member(victim).isAlive()) {
+        ProcessMember member = scene.member(victim);
+        member.launch();
+        Eventually.await(
+                Scene.WORK_BOUND,
+                () -> step + ": the start of member " + victim,
+                () -> member.logOfThisStart().contains(STARTING) || !member.isAlive());
+        LockSupport.parkNanos(step.lasting().toNanos() / 2);
+        if (!member.isAlive()) {
             throw new AssertionError("%s: member %d does not start".formatted(step, victim));
         }
         String second = kills.end(step, Set.of(victim));
+        String when = member.hasBeenReady() ? "just after" : "during";
         scene.restart(step, Set.of(victim));
-        return "%s, %d ms into its start %s".formatted(first, starting.toMillis(), second);
+        return "%s, %s its start %s".formatted(first, when, second);
     }
 
     String killNextLeaderToo(FaultStep step, int leader) {
@@ -49,17 +56,17 @@ final class CombinedFaults {
 
     String killLeaderOnSlowNetwork(FaultStep step, int leader) {
         String effect = links.whileSlow(step, network.all(), () -> {
-            String seen = ", %s, %s".formatted(kills.end(step, Set.of(leader)), scene.awaitOtherLeader(step, leader));
+            String ended = kills.end(step, Set.of(leader));
+            // Each of the rounds of an election is late too.
+            scene.awaitLeaderAmong(step, scene.othersThan(Set.of(leader)), Scene.WORK_BOUND);
             scene.last(step, Set.of(leader));
-            scene.member(leader).launch();
-            return seen;
+            return ", %s, another leader".formatted(ended);
         });
-        scene.member(leader).awaitReady();
-        scene.awaitAllServe(step);
+        scene.restart(step, Set.of(leader));
         return effect;
     }
 
-    /** The follower has missed acknowledged writes when it is needed for a majority: it must vote, and must not win. */
+    /** The follower has missed acknowledged writes, and among three no leader is elected without it. If it won, the history would lack them. */
     String killLeaderWhileFollowerLags(FaultStep step, int leader, int follower) {
         String effect = links.whileCut(step, network.around(Set.of(follower)), () -> {
             scene.last(step, Set.of(follower));

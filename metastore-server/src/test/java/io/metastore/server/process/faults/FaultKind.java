@@ -2,7 +2,7 @@ package io.metastore.server.process.faults;
 
 /**
  * What can happen to a cluster of three. Who leads is looked up when it happens. Of five members two are killed, cut off or
- * without power where it is one of three.
+ * without power where it is one of three, but for the {@link CombinedFaults}.
  */
 enum FaultKind {
     KILL_LEADER,
@@ -30,7 +30,7 @@ enum FaultKind {
     BRIDGE,
     /** Of five: each reaches its two neighbours, so each sees a majority and no two see the same. */
     RING,
-    /** The clients of one member get no answers; in half of the cases their calls are lost too. */
+    /** The clients of one member get no answers; in half of the cases they lose their connections, and can make none. */
     CLIENTS_CUT,
     SLOW_LEADER,
     SLOW_NETWORK,

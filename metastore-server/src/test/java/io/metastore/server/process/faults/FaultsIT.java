@@ -41,6 +41,9 @@ class FaultsIT {
         Optional.ofNullable(System.getProperty("faults.kinds"))
                 .ifPresent(names -> kinds.retainAll(
                         Stream.of(names.split(",", -1)).map(FaultKind::valueOf).toList()));
+        assertThat(kinds)
+                .as("kinds that %d members can meet here", FaultRound.MEMBERS)
+                .isNotEmpty();
         int steps = Integer.getInteger("faults.steps", FaultSeries.TIME.isZero() ? SHORT_ROUND_STEPS : kinds.size());
 
         FaultReport report =

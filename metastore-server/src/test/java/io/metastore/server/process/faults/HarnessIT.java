@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.Program;
-import io.metastore.server.process.history.Violation;
 import io.metastore.server.process.history.Violation.Rule;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,6 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 class HarnessIT {
 
     private static final long SEED = 7;
+    /** The bug is a race. */
+    private static final int MOST_ROUNDS = 4;
+
     private static final Duration PATIENCE = Duration.ofSeconds(15);
     /** They break nothing, and give the clients some seconds. */
     private static final List<FaultKind> HARMLESS = List.of(FaultKind.SLOW_LEADER, FaultKind.SLOW_LEADER);
@@ -33,7 +36,7 @@ class HarnessIT {
 
     @Test
     void nothingIsFoundOnThreeMembersOfEtcd() {
-        FaultReport report = round(Binaries.etcd());
+        FaultReport report = round(Binaries.etcd(), 0);
 
         assertThat(report.operations()).isPositive();
         assertThat(report.violations()).as("%s", report).isEmpty();
@@ -42,9 +45,12 @@ class HarnessIT {
     /** Its progress responses overtake events (etcd issue 15220). Most often its members come to differ too. */
     @Test
     void threeMembersOfAnOldEtcdAreCaught() {
-        assertThat(round(Binaries.oldEtcd()).violations())
-                .extracting(Violation::rule)
-                .contains(Rule.WATCH_PROGRESS_IS_A_BOOKMARK);
+        Program old = Binaries.oldEtcd();
+
+        assertThat(IntStream.range(0, MOST_ROUNDS).anyMatch(number -> round(old, number).violations().stream()
+                        .anyMatch(found -> found.rule() == Rule.WATCH_PROGRESS_IS_A_BOOKMARK)))
+                .as("progress before its events")
+                .isTrue();
     }
 
     @Test
@@ -63,10 +69,10 @@ class HarnessIT {
         }
     }
 
-    private FaultReport round(Program program) {
+    private FaultReport round(Program program, int number) {
         FaultReport report = new FaultReport();
         FaultRound.Plan plan = new FaultRound.Plan(SEED, FaultStep.inOrder(SEED, HARMLESS), true, PATIENCE);
-        new FaultRound(program, directory, plan, report).run();
+        new FaultRound(program, directory.resolve("round-" + number), plan, report).run();
         System.out.println(program.name() + ": " + report);
         return report;
     }

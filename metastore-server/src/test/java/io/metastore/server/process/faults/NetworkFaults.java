@@ -84,8 +84,8 @@ final class NetworkFaults {
         Scene.require(!load.answers(victim, true), step, "cut off and answers");
         Eventually.await(Scene.EFFECT_BOUND, () -> step + " loses something", () -> link.lostBytes() > before);
         scene.last(step, Set.of(victim));
-        String effect = "%d bytes of %s lost, no answer"
-                .formatted(link.lostBytes() - before, step.reset() ? "calls" : "answers");
+        String effect = "%s%d bytes lost, no answer"
+                .formatted(step.reset() ? "connections reset, " : "", link.lostBytes() - before);
         link.mend();
         return healed(step, effect);
     }

@@ -88,8 +88,12 @@ final class Scene {
 
     /** Answers the first of these that says it leads. */
     int awaitLeaderAmong(FaultStep step, Set<Integer> members) {
+        return awaitLeaderAmong(step, members, EFFECT_BOUND);
+    }
+
+    int awaitLeaderAmong(FaultStep step, Set<Integer> members, Duration bound) {
         int[] found = new int[1];
-        Eventually.await(EFFECT_BOUND, () -> step + ": a leader among " + members, () -> {
+        Eventually.await(bound, () -> step + ": a leader among " + members, () -> {
             found[0] = load.leadership().among(members).orElse(-1);
             return found[0] >= 0;
         });

@@ -13,6 +13,6 @@ class KillLoopIT extends KillLoopContract {
 
     @Override
     int kills() {
-        return Integer.getInteger("kills", 10);
+        return Integer.getInteger("kills", 15);
     }
 }

@@ -32,6 +32,7 @@ final class CombinedFaults {
                 Scene.WORK_BOUND,
                 () -> step + ": the start of member " + victim,
                 () -> member.logOfThisStart().contains(STARTING) || !member.isAlive());
+        // Anywhere in its start, by the seed; the answer says whether that was over already.
         LockSupport.parkNanos(step.lasting().toNanos() / 2);
         if (!member.isAlive()) {
             throw new AssertionError("%s: member %d does not start".formatted(step, victim));

@@ -42,7 +42,7 @@ class HarnessIT {
         assertThat(report.violations()).as("%s", report).isEmpty();
     }
 
-    /** Its progress responses overtake events (etcd issue 15220). Most often its members come to differ too. */
+    /** Its progress responses overtake events (etcd issue 15220). */
     @Test
     void threeMembersOfAnOldEtcdAreCaught() {
         Program old = Binaries.oldEtcd();

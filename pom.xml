@@ -82,6 +82,8 @@
     <test.itSeconds>2700</test.itSeconds>
     <!-- For tests and their members. Most live for seconds, in which the optimizing compiler takes more than it gives. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
+    <!-- Counting which branches were taken slows every test. With false, "verify" reports them in target/site/jacoco. -->
+    <jacoco.skip>true</jacoco.skip>
     <test.itHeap>1g</test.itHeap>
     <xchart.version>4.0.3</xchart.version>
   </properties>

@@ -33,7 +33,8 @@ public final class WovenServer {
                         home.resolve("bin/metastore").toString(), "train")
                 .redirectErrorStream(true)
                 .redirectOutput(home.resolve("training.log").toFile());
-        training.environment().put(Binaries.JAVA_OPTIONS, Binaries.javaOptions());
+        // No member lives long enough to gain from what is hot.
+        training.environment().put(Binaries.JAVA_OPTIONS, Binaries.javaOptions() + " -Dmetastore.training.seconds=1");
         training.start().waitFor(); // what cannot be trained still runs
         return Binaries.metastoreIn(home);
     }

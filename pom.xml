@@ -82,6 +82,10 @@
     <test.itSeconds>2700</test.itSeconds>
     <!-- For tests and their members. Most live for seconds, in which the optimizing compiler takes more than it gives. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
+    <!-- For members that are killed after seconds, and would spend a quarter of their CPU on compiling what is merely warm. -->
+    <test.shortLived>${test.compiler} -XX:CompileThresholdScaling=5</test.shortLived>
+    <!-- Where all cores are busy, what G1 does beside the tests takes their time. -->
+    <test.collector>-XX:+UseSerialGC</test.collector>
     <!-- Counting which branches were taken slows every test. With false, "verify" reports them in target/site/jacoco. -->
     <jacoco.skip>true</jacoco.skip>
     <test.itHeap>1g</test.itHeap>
@@ -440,7 +444,7 @@
             <!-- Two classes at a time: many wait for elections. In a JVM each, as they look at its threads and its log. -->
             <forkCount>2</forkCount>
             <!-- Lincheck looks into comparators. Jazzer's hooks would stay in the classes of all tests that follow. -->
-            <argLine>@{argLine} -ea -Xmx1g ${test.compiler} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
+            <argLine>@{argLine} -ea -Xmx1g ${test.compiler} ${test.collector} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
             <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
           </configuration>

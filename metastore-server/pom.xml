@@ -359,6 +359,10 @@
             </goals>
             <configuration>
               <groups>faults</groups>
+              <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.compiler} ${test.collector}</argLine>
+              <systemPropertyVariables>
+                <metastore.java.opts>${test.shortLived}</metastore.java.opts>
+              </systemPropertyVariables>
               <summaryFile>${project.build.directory}/failsafe-reports/faults-summary.xml</summaryFile>
               <properties>
                 <configurationParameters>
@@ -408,7 +412,10 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <argLine>-ea -Xmx6g -Dmetastore.java.opts=${test.compiler}</argLine>
+              <argLine>-ea -Xmx6g</argLine>
+              <systemPropertyVariables>
+                <metastore.java.opts>${test.shortLived}</metastore.java.opts>
+              </systemPropertyVariables>
               <forkedProcessTimeoutInSeconds>10800</forkedProcessTimeoutInSeconds>
               <environmentVariables>
                 <METASTORE_REQUIRE_FAULTS>1</METASTORE_REQUIRE_FAULTS>
@@ -451,6 +458,7 @@
                     <failpoints>all</failpoints>
                     <faults.clusters>3</faults.clusters>
                     <faults.clients>1</faults.clients>
+                    <faults.eased>false</faults.eased>
                     <faults.report>${project.build.directory}/faults-failpoints.md</faults.report>
                   </systemPropertyVariables>
                 </configuration>

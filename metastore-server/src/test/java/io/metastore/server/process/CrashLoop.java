@@ -38,6 +38,7 @@ final class CrashLoop {
     private static final int CALLS_PER_LIFE = 1_500;
 
     private static final Duration LIFE_BOUND = Duration.ofSeconds(3);
+    private static final Duration LONG_LIFE_BOUND = Duration.ofMinutes(10);
     private static final LoadClient.Manner MANNER = new LoadClient.Manner(Duration.ofSeconds(20), Duration.ZERO, false);
     private static final Duration BOUND = Duration.ofSeconds(30);
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -73,11 +74,16 @@ final class CrashLoop {
 
     /** Runs so many crashes on a member that is up and empty, and leaves it up. Answers what was found to be broken. */
     List<Violation> run(int crashes) {
+        return run(crashes, 0);
+    }
+
+    /** @param leastCalls the last crash waits until so many were made, and so meets a member that is warm and has a long log */
+    List<Violation> run(int crashes, int leastCalls) {
         grantLeases();
         for (int i = 0; i < crashes; i++) {
             epoch++;
             crash.prepare();
-            underLoad();
+            underLoad(epoch == crashes ? leastCalls - calls.size() : 0);
             member.start();
             List<Violation> violations = look();
             if (!violations.isEmpty()) {
@@ -118,7 +124,7 @@ final class CrashLoop {
         channel.shutdownNow();
     }
 
-    private void underLoad() {
+    private void underLoad(int leastCalls) {
         List<ManagedChannel> channels = new ArrayList<>();
         List<LoadClient> clients = new ArrayList<>();
         List<Thread> threads = new ArrayList<>();
@@ -141,6 +147,7 @@ final class CrashLoop {
         threads.forEach(Thread::start);
         long enough = random.nextInt(4) == 0 ? random.nextInt(30) : random.nextInt(CALLS_PER_LIFE);
         Eventually.holds(LIFE_BOUND, () -> answered.sum() >= enough);
+        Eventually.await(LONG_LIFE_BOUND, () -> leastCalls + " calls are answered", () -> answered.sum() >= leastCalls);
         letThemWork(Duration.ofMillis(random.nextInt(20)));
         if (compacting && random.nextBoolean()) {
             compact(channels.get(0));

@@ -20,13 +20,18 @@ abstract class KillLoopContract {
 
     abstract int kills();
 
+    /** How many are made before the last kill. */
+    int leastCalls() {
+        return 0;
+    }
+
     @Test
     void killedAtAnyMomentNothingAcknowledgedIsLost(@TempDir Path directory) {
         long seed = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
         try (ProcessMember member = new ProcessMember(program(), directory.resolve("data")).start()) {
             CrashLoop loop = new CrashLoop(member, seed, true, member::kill);
 
-            List<Violation> violations = loop.run(kills());
+            List<Violation> violations = loop.run(kills(), leastCalls());
 
             System.out.println("kill loop, " + program().name() + ", " + loop.summary());
             assertThat(violations).as(loop.summary()).isEmpty();

@@ -1,9 +1,11 @@
 package io.metastore.server.process;
 
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 
 /** The kill loop on the packaged server; {@code -Dkills=} sets its length. */
 @Tag("faults")
+@Order(3)
 class KillLoopIT extends KillLoopContract {
 
     @Override
@@ -14,5 +16,11 @@ class KillLoopIT extends KillLoopContract {
     @Override
     int kills() {
         return Integer.getInteger("kills", 15);
+    }
+
+    /** Most of the calls that a build checks: one member takes a fraction of the CPU for one that three take. */
+    @Override
+    int leastCalls() {
+        return 48_000;
     }
 }

@@ -57,6 +57,7 @@ final class ClusterLoad implements AutoCloseable {
     private static final long HOUSEKEEPING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final Random random;
+    private final Pace pace;
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final List<ClientLink> links = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
@@ -83,7 +84,8 @@ final class ClusterLoad implements AutoCloseable {
     private final Leadership leadership;
     private volatile boolean over;
 
-    ClusterLoad(ProcessCluster cluster, long seed, boolean leases) {
+    ClusterLoad(ProcessCluster cluster, long seed, boolean leases, Pace pace) {
+        this.pace = pace;
         this.random = new Random(seed);
         int size = cluster.members().size();
         acknowledgedWrites = new AtomicLongArray(size);
@@ -136,6 +138,7 @@ final class ClusterLoad implements AutoCloseable {
                 call -> {
                     count(member, call);
                     told.accept(call);
+                    pace.keep();
                 },
                 MANNER);
         clients.computeIfAbsent(work, any -> new ArrayList<>()).add(runner);

@@ -50,6 +50,7 @@ final class FaultRound {
     private final Program program;
     private final Path directory;
     private final Plan plan;
+    private final Pace pace;
     private final FaultReport report;
 
     /** Members that are up; all, unless one has ended that nobody killed. */
@@ -61,9 +62,10 @@ final class FaultRound {
      *
      * @param seed of what clients do
      * @param leases whether some clients use leases, whose ends are then waited for
+     * @param eased whether clients go easy between the faults; see {@link Pace}
      * @param patience how long members may take, after the last fault, to agree and to end what has to end
      */
-    record Plan(long seed, List<FaultStep> schedule, boolean leases, Duration patience) {
+    record Plan(long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration patience) {
 
         Plan {
             schedule = List.copyOf(schedule);
@@ -74,6 +76,7 @@ final class FaultRound {
         this.program = program;
         this.directory = directory;
         this.plan = plan;
+        this.pace = new Pace(plan.eased());
         this.report = report;
     }
 
@@ -85,7 +88,7 @@ final class FaultRound {
                 ProcessCluster cluster = new ProcessCluster(program, directory, MEMBERS, network::proxyOf)) {
             machines.equip(cluster);
             cluster.start();
-            try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases())) {
+            try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace)) {
                 load.start();
                 load.awaitWrites(LEAST_WRITES, plan.patience());
                 Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines);
@@ -116,6 +119,7 @@ final class FaultRound {
     private boolean runSchedule(Nemesis nemesis, ProcessCluster cluster) {
         for (FaultStep step : plan.schedule()) {
             try {
+                pace.hurry();
                 String effect = nemesis.run(step);
                 report.addInjection(step.kind(), effect);
                 step.failpoint().ifPresent(report::addHit);

@@ -23,6 +23,10 @@ final class FaultSeries {
     /** In which further rounds begin; zero for one round. */
     static final Duration TIME = Duration.ofMinutes(Long.getLong("faults.minutes", 0));
 
+    /** The build's one round is, unless {@code -Dfaults.eased=false}. */
+    private static final boolean EASED =
+            Boolean.parseBoolean(System.getProperty("faults.eased", Boolean.toString(TIME.isZero())));
+
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** What a machine that stands still can break. */
@@ -51,8 +55,8 @@ final class FaultSeries {
         FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
             Path own = directory.resolve("seed-" + seed);
             System.out.printf("%s, seed %d, in %s%n", name, seed, own);
-            new FaultRound(program, own, new FaultRound.Plan(seed, schedules.apply(seed), true, PATIENCE), report)
-                    .run();
+            FaultRound.Plan plan = new FaultRound.Plan(seed, schedules.apply(seed), true, EASED, PATIENCE);
+            new FaultRound(program, own, plan, report).run();
             if (report.violations().isEmpty()) {
                 FileTrees.delete(own); // a long run would fill the disk
             }

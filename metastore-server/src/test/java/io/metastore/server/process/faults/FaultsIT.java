@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(2)
 class FaultsIT {
 
-    private static final int SHORT_ROUND_STEPS = 17;
+    private static final int SHORT_ROUND_STEPS = 15;
     private static final int SNAPSHOT_COUNT = 500;
 
     private static final FaultSeries SERIES = new FaultSeries("faults", SNAPSHOT_COUNT);

@@ -61,7 +61,7 @@ class HarnessIT {
                 MemberMachines machines = MemberMachines.make(directory, 3, List.of(step));
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
             cluster.members().forEach(network::proxyOf); // which nobody is told of
-            try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false)) {
+            try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
                 Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines);
 
                 assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("stops something");
@@ -71,7 +71,7 @@ class HarnessIT {
 
     private FaultReport round(Program program, int number) {
         FaultReport report = new FaultReport();
-        FaultRound.Plan plan = new FaultRound.Plan(SEED, FaultStep.inOrder(SEED, HARMLESS), true, PATIENCE);
+        FaultRound.Plan plan = new FaultRound.Plan(SEED, FaultStep.inOrder(SEED, HARMLESS), true, false, PATIENCE);
         new FaultRound(program, directory.resolve("round-" + number), plan, report).run();
         System.out.println(program.name() + ": " + report);
         return report;

@@ -41,8 +41,8 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     /** How long what must agree may take to do so: members that differ are waited for as long. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);
 
-    /** Members live some seconds: the second compiler would take more time than it gives. */
-    private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
+    /** Members live some seconds: the second compiler would take more time than it gives, and the first for most methods. */
+    private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5";
 
     private static final Set<Rule> LEASES =
             EnumSet.of(Rule.LEASE_DOES_NOT_END_EARLY, Rule.LEASE_ENDS, Rule.LEASE_LEAVES_NO_GHOST);
@@ -171,7 +171,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     private FaultReport round(Program program, Path directory, long seed) {
         FaultReport report = new FaultReport();
         FaultRound.Plan plan = new FaultRound.Plan(
-                seed, FaultStep.inOrder(seed, faults), caughtBy.stream().anyMatch(LEASES::contains), PATIENCE);
+                seed, FaultStep.inOrder(seed, faults), caughtBy.stream().anyMatch(LEASES::contains), false, PATIENCE);
         new FaultRound(program.withFlags("--snapshot-count=" + snapshotCount), directory, plan, report).run();
         return report;
     }

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /** Brings a member to a failpoint, and has it stand there while its other threads go on. */
 final class FailpointFaults {
@@ -54,7 +55,7 @@ final class FailpointFaults {
             int follower = (leader + 1 + step.which()) % scene.everyone().size();
             int victim = bringAbout(step, failpoint, leader, follower);
             Trap trap = traps.get(victim);
-            if (Eventually.holds(REACH_BOUND, trap::isReached)) {
+            if (comesBy(trap)) {
                 LockSupport.parkNanos(step.delay().toNanos());
                 return victim;
             }
@@ -64,6 +65,13 @@ final class FailpointFaults {
             tidyUp(step);
         }
         throw new AssertionError("%s had no effect: not reached in %d attempts".formatted(step, ATTEMPTS));
+    }
+
+    /** The bound counts from when all serve: on a busy machine a start and the fetch of a snapshot alone take longer. */
+    private boolean comesBy(Trap trap) {
+        BooleanSupplier allServe = scene.allServeFromNow();
+        Eventually.holds(Scene.WORK_BOUND, () -> trap.isReached() || allServe.getAsBoolean());
+        return Eventually.holds(REACH_BOUND, trap::isReached);
     }
 
     /** Takes back what an occasion has left, when all serve again. */

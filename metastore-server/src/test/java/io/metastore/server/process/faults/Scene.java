@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -133,6 +134,12 @@ final class Scene {
     /** Does this again and again meanwhile. */
     void awaitAllServe(FaultStep step, Runnable meanwhile) {
         awaitWrites(step, everyone(), Rule.SERVES_AFTER_HEALING, meanwhile);
+    }
+
+    /** True once each member has acknowledged a write after this call. */
+    BooleanSupplier allServeFromNow() {
+        Map<Integer, Long> before = acknowledgedWrites(everyone());
+        return () -> before.keySet().stream().allMatch(member -> load.acknowledgedWrites(member) > before.get(member));
     }
 
     private void awaitWrites(FaultStep step, Set<Integer> members, Rule rule, Runnable meanwhile) {

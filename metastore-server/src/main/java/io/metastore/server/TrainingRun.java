@@ -33,12 +33,9 @@ final class TrainingRun {
     /** The first argument. */
     static final String NAME = "train";
 
-    /** The longest that a load lasts. With 1 the JVM learns the classes that a start needs, and little of what is hot. */
-    private static final long MOST_SECONDS = Math.max(1, Long.getLong("metastore.training.seconds", Long.MAX_VALUE));
-
-    private static final long SECONDS_ALONE = Math.min(6, MOST_SECONDS);
+    private static final long SECONDS_ALONE = 6;
     private static final long SECONDS_AGAIN = 1;
-    private static final long SECONDS_TOGETHER = Math.min(8, MOST_SECONDS);
+    private static final long SECONDS_TOGETHER = 8;
 
     private final Path directory;
 

@@ -21,7 +21,7 @@ public final class Binaries {
     static final String OURS = "metastore";
 
     /** The variable by which the launcher takes options for its JVM. */
-    public static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
+    private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
 
     private Binaries() {}
 
@@ -58,17 +58,8 @@ public final class Binaries {
 
     /** The packaged server, started as etcd is; with the options for its JVM that the setting METASTORE_JAVA_OPTS has. */
     public static Program metastore() {
-        return metastoreIn(metastoreHome());
-    }
-
-    /** Where the packaged server is. */
-    public static Path metastoreHome() {
-        return Path.of(setting("METASTORE_HOME").orElse("target/metastore")).toAbsolutePath();
-    }
-
-    /** A copy of it. */
-    public static Program metastoreIn(Path home) {
-        Path launcher = home.resolve("bin/etcd");
+        Path launcher = Path.of(setting("METASTORE_HOME").orElse("target/metastore"), "bin", "etcd")
+                .toAbsolutePath();
         need(
                 Files.isExecutable(launcher),
                 "no packaged server: %s is missing (`mvn -DskipTests package`, or set METASTORE_HOME)"
@@ -77,11 +68,6 @@ public final class Binaries {
         return setting(JAVA_OPTIONS)
                 .map(options -> server.withEnvironment(JAVA_OPTIONS, options))
                 .orElse(server);
-    }
-
-    /** Those that the setting METASTORE_JAVA_OPTS has for the packaged server's JVM; may be empty. */
-    public static String javaOptions() {
-        return setting(JAVA_OPTIONS).orElse("");
     }
 
     /** A tool of the operating system that a fault needs. */

@@ -5,7 +5,7 @@ import org.junit.jupiter.api.Tag;
 
 /** The kill loop on the packaged server; {@code -Dkills=} sets its length. */
 @Tag("faults")
-@Order(3)
+@Order(1) // the longest begins first
 class KillLoopIT extends KillLoopContract {
 
     @Override
@@ -21,6 +21,6 @@ class KillLoopIT extends KillLoopContract {
     /** Most of the calls that a build checks: one member takes a fraction of the CPU for one that three take. */
     @Override
     int leastCalls() {
-        return 48_000;
+        return 56_000;
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.process.failpoints.Failpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -49,6 +50,9 @@ class TrainingIT {
                 .hasSizeGreaterThan(500)
                 // What a process needs before its member starts is learnt too.
                 .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "));
+        assertThat(classesFromFile(home, "watched", Failpoint.javaOption(directory)))
+                .as("with an agent")
+                .hasSizeGreaterThan(500);
         assertThat(classesOfStartWithTls(home))
                 .filteredOn(line ->
                         line.contains(" org.bouncycastle.") || line.contains(" io.metastore.server.tls.ServerTls "))
@@ -65,10 +69,11 @@ class TrainingIT {
     }
 
     /** Which of the program's classes a start takes from the file, without the JDK's own, which has one anyway. */
-    private List<String> classesFromFile(Path home, String name) throws IOException {
+    private List<String> classesFromFile(Path home, String name, String... options) throws IOException {
         Path classes = directory.resolve(name + ".classes");
         Program program = Program.of("metastore", home.resolve("bin/etcd"))
-                .withEnvironment("METASTORE_JAVA_OPTS", "-Xlog:class+load:file=" + classes);
+                .withEnvironment("METASTORE_JAVA_OPTS", "-Xlog:class+load:file=" + classes)
+                .withJavaOption(String.join(" ", options));
         try (ProcessMember member = new ProcessMember(program, directory.resolve(name)).start()) {
             member.stop();
         }

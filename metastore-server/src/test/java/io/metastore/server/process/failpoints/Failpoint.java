@@ -17,6 +17,14 @@ import static io.metastore.server.process.failpoints.Place.before;
 import static io.metastore.server.process.failpoints.Place.entry;
 import static io.metastore.server.process.failpoints.Place.exit;
 
+import io.metastore.server.process.weaving.WovenJar;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
 /** A place between two steps that belong together, where a crash at a random moment would seldom fall. */
 public enum Failpoint {
     // Apply
@@ -126,9 +134,33 @@ public enum Failpoint {
         return ordinal() + 1;
     }
 
-    /** Its name in a jar. */
-    String classFile() {
-        return "/" + place.type().replace('.', '/') + ".class";
+    /** Whether a member comes by that has no others. */
+    public boolean isReachedAlone() {
+        return switch (this) {
+            case FORWARDED_ENTRY_PROPOSED, READ_INDEX_FOUND, READ_TO_BE_DONE -> false; // it asks nobody
+            default -> occasion.comesAlone();
+        };
+    }
+
+    /** The option that weaves all into a member's JVM; its jar goes into the directory. */
+    public static String javaOption(Path directory) {
+        Map<String, byte[]> changed = new TreeMap<>();
+        for (Failpoint failpoint : values()) {
+            changed.compute(
+                    failpoint.place.type(),
+                    (type, before) -> failpoint.weave(before == null ? failpoint.plainClass() : before));
+        }
+        return WovenJar.write(directory.resolve("failpoints.jar"), changed, Trap.class);
+    }
+
+    /** The file of the class that it is in. */
+    byte[] plainClass() {
+        try (InputStream in =
+                Failpoint.class.getResourceAsStream("/" + place.type().replace('.', '/') + ".class")) {
+            return in.readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     byte[] weave(byte[] classFile) {

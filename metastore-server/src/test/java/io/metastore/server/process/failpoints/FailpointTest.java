@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.process.Eventually;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,15 +19,15 @@ class FailpointTest {
 
     @ParameterizedTest
     @EnumSource
-    void aFailpointFindsItsPlace(Failpoint failpoint) throws IOException {
-        byte[] plain = classOf(failpoint);
+    void aFailpointFindsItsPlace(Failpoint failpoint) {
+        byte[] plain = failpoint.plainClass();
 
         assertThat(failpoint.weave(plain)).hasSizeGreaterThan(plain.length);
     }
 
     @Test
-    void aPlaceThatIsNotThereIsRefused() throws IOException {
-        byte[] another = classOf(Failpoint.VOTE_WRITTEN);
+    void aPlaceThatIsNotThereIsRefused() {
+        byte[] another = Failpoint.VOTE_WRITTEN.plainClass();
 
         assertThatThrownBy(() -> Failpoint.APPLY_BEGINS.weave(another)).hasMessageContaining("there is no");
     }
@@ -51,11 +49,5 @@ class FailpointTest {
         test.disarm();
         thread.get();
         assertThat(test.isReached()).isFalse();
-    }
-
-    private static byte[] classOf(Failpoint failpoint) throws IOException {
-        try (InputStream in = FailpointTest.class.getResourceAsStream(failpoint.classFile())) {
-            return in.readAllBytes();
-        }
     }
 }

@@ -20,5 +20,13 @@ public enum Occasion {
     /** It leads when a learner is added. */
     ADDS_MEMBER,
     SENDS_BACKUP,
-    DEFRAGMENTS
+    DEFRAGMENTS;
+
+    /** Whether it comes to a member that has no others. */
+    boolean comesAlone() {
+        return switch (this) {
+            case SERVES, LEADS, RESTARTS, SENDS_BACKUP, DEFRAGMENTS -> true;
+            case JOINS, GETS_SNAPSHOT, SENDS_SNAPSHOT, TAKES_THE_LEAD, HANDS_OVER, WAS_DEPOSED, ADDS_MEMBER -> false;
+        };
+    }
 }

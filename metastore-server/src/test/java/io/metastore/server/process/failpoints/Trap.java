@@ -52,7 +52,7 @@ public final class Trap {
         reachedBefore = read(REACHED);
     }
 
-    /** The option for the JVM of a {@link WovenServer} by which it obeys this trap. */
+    /** The option for a JVM with {@linkplain Failpoint#javaOption failpoints} by which it obeys this trap. */
     public String option() {
         return "-D%s=%s".formatted(PROPERTY, file);
     }

@@ -2,9 +2,9 @@ package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 import io.metastore.server.process.failpoints.Failpoint;
-import io.metastore.server.process.failpoints.WovenServer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,15 +21,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Wherever a member ends, clients see one history: the rounds of {@link FaultsIT}, and its options, with a kill or a power cut at
- * one {@link Failpoint} after the other. In the build at ten that the seed chooses; with {@code -Dfailpoints=all} at every one in
- * each round, with {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET} at those. One that is not reached fails the run.
+ * one {@link Failpoint} after the other. In the build at ten that the seed chooses, of a single member; with {@code -Dfailpoints=all}
+ * at every one in each round, with {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET} at those, of three members. One that is not reached
+ * fails the run.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")
-@Order(1) // the longest begins first
+@Order(2)
 class FailpointsIT {
 
     private static final int IN_EVERY_BUILD = 10;
+
+    private static final String NAMES = System.getProperty("failpoints", "");
+
+    /** In the build one: three take twice the time. */
+    private static final int MEMBERS = Integer.getInteger("faults.members", NAMES.isEmpty() ? 1 : 3);
 
     /** A member that is away for a moment needs a snapshot. */
     private static final int SNAPSHOT_COUNT = 100;
@@ -40,20 +46,21 @@ class FailpointsIT {
     void clientsSeeOneHistoryWhereverAMemberEnds(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         boolean disks = Means.DISKS.areThere(directory);
-        Program server = WovenServer.install(directory.resolve("server"));
+        Program server = Binaries.metastore().withJavaOption(Failpoint.javaOption(directory));
 
-        FaultReport report = SERIES.run(server, directory, seed -> FaultStep.atFailpoints(seed, chosen(seed), disks));
+        FaultReport report =
+                SERIES.run(server, MEMBERS, directory, seed -> FaultStep.atFailpoints(seed, chosen(seed), disks));
 
         assertThat(report.violations()).as("%s", report).isEmpty();
     }
 
     private static List<Failpoint> chosen(long seed) {
-        String names = System.getProperty("failpoints", "");
-        if (!names.isEmpty() && !names.equals("all")) {
-            return Stream.of(names.split(",", -1)).map(Failpoint::valueOf).toList();
+        if (!NAMES.isEmpty() && !NAMES.equals("all")) {
+            return Stream.of(NAMES.split(",", -1)).map(Failpoint::valueOf).toList();
         }
         List<Failpoint> all = new ArrayList<>(List.of(Failpoint.values()));
+        all.removeIf(failpoint -> MEMBERS == 1 && !failpoint.isReachedAlone());
         Collections.shuffle(all, new Random(seed));
-        return names.isEmpty() ? all.subList(0, IN_EVERY_BUILD) : all;
+        return NAMES.isEmpty() ? all.subList(0, IN_EVERY_BUILD) : all;
     }
 }

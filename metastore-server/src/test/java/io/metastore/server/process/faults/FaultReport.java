@@ -28,17 +28,21 @@ final class FaultReport {
     private final Map<String, Long> checks = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
     private int rounds;
+    private int members;
     private int killed;
     private long watches;
     private long watchEvents;
 
-    void addRound() {
+    /** On a cluster of so many, as all rounds of a report are. */
+    void addRound(int members) {
+        this.members = members;
         rounds++;
     }
 
     /** Adds all of a round's report; its violations name its seed from then on. */
     void add(long seed, FaultReport round) {
         rounds += round.rounds;
+        members = Math.max(members, round.members);
         killed += round.killed;
         watches += round.watches;
         watchEvents += round.watchEvents;
@@ -131,7 +135,7 @@ final class FaultReport {
                                 + " %d events; violations: %d.")
                         .formatted(
                                 rounds,
-                                FaultRound.MEMBERS,
+                                members,
                                 injected(),
                                 killed,
                                 injected(FaultKind.POWER_CUT_LEADER)

@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
 /** A new cluster, load, a schedule of faults, rest, and the checks of all that was seen. */
 final class FaultRound {
 
-    /** Three, or five. */
+    /** Of a cluster, unless a test has a reason for another size: three, or five. */
     static final int MEMBERS = Integer.getInteger("faults.members", 3);
 
     /** Acknowledged before the first fault, and again after the last, however slow the machine is. */
@@ -54,8 +54,7 @@ final class FaultRound {
     private final FaultReport report;
 
     /** Members that are up; all, unless one has ended that nobody killed. */
-    private final List<Integer> serving =
-            new ArrayList<>(IntStream.range(0, MEMBERS).boxed().toList());
+    private final List<Integer> serving;
 
     /**
      * What is to happen.
@@ -65,7 +64,7 @@ final class FaultRound {
      * @param eased whether clients go easy between the faults; see {@link Pace}
      * @param patience how long members may take, after the last fault, to agree and to end what has to end
      */
-    record Plan(long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration patience) {
+    record Plan(int members, long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration patience) {
 
         Plan {
             schedule = List.copyOf(schedule);
@@ -78,14 +77,16 @@ final class FaultRound {
         this.plan = plan;
         this.pace = new Pace(plan.eased());
         this.report = report;
+        this.serving =
+                new ArrayList<>(IntStream.range(0, plan.members()).boxed().toList());
     }
 
     /** Adds all that it does and finds to the report. */
     void run() {
-        report.addRound();
+        report.addRound(plan.members());
         try (PeerNetwork network = new PeerNetwork();
-                MemberMachines machines = MemberMachines.make(directory, MEMBERS, plan.schedule());
-                ProcessCluster cluster = new ProcessCluster(program, directory, MEMBERS, network::proxyOf)) {
+                MemberMachines machines = MemberMachines.make(directory, plan.members(), plan.schedule());
+                ProcessCluster cluster = new ProcessCluster(program, directory, plan.members(), network::proxyOf)) {
             machines.equip(cluster);
             cluster.start();
             try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace)) {
@@ -142,7 +143,7 @@ final class FaultRound {
     /** Notes who does; true if all do. */
     private boolean findServing(ProcessCluster cluster, String after) {
         serving.clear();
-        for (int i = 0; i < MEMBERS; i++) {
+        for (int i = 0; i < plan.members(); i++) {
             ProcessMember member = cluster.member(i);
             if (member.isAlive()) {
                 serving.add(i);
@@ -153,12 +154,12 @@ final class FaultRound {
                                 .formatted(after, i, member.exitCode(), member.dataDir()))));
             }
         }
-        return serving.size() == MEMBERS;
+        return serving.size() == plan.members();
     }
 
     private void check(ClusterLoad load) {
         Convergence convergence =
-                new Convergence(serving.stream().map(load::channel).toList(), MEMBERS, plan.patience());
+                new Convergence(serving.stream().map(load::channel).toList(), plan.members(), plan.patience());
         convergence.awaitEndOfLeases();
         long revision = convergence.awaitHashes();
         convergence.awaitMemberLists();
@@ -175,7 +176,7 @@ final class FaultRound {
             }
         }
         List<WatchRecord> records = new ArrayList<>();
-        for (int member = 0; member < MEMBERS; member++) {
+        for (int member = 0; member < plan.members(); member++) {
             for (ResumingWatch watch : load.watches(member)) {
                 records.addAll(watch.records(serving.contains(member) ? revision : 0));
             }
@@ -219,9 +220,9 @@ final class FaultRound {
     }
 
     /** When the first of the watches was told of each revision. */
-    private static Map<Long, Long> arrivals(ClusterLoad load) {
+    private Map<Long, Long> arrivals(ClusterLoad load) {
         Map<Long, Long> first = new HashMap<>();
-        for (int member = 0; member < MEMBERS; member++) {
+        for (int member = 0; member < plan.members(); member++) {
             for (ResumingWatch watch : load.watches(member)) {
                 watch.arrivals().forEach((revision, nanos) -> first.merge(revision, nanos, Math::min));
             }

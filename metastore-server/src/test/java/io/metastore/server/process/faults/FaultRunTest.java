@@ -21,7 +21,7 @@ class FaultRunTest {
         Phaser both = new Phaser(2);
         FaultRun run = new FaultRun(7, (seed, report) -> {
             both.arriveAndAwaitAdvance();
-            report.addRound();
+            report.addRound(3);
             report.addInjection(FaultKind.KILL_ALL, "seed " + seed);
         });
 
@@ -58,7 +58,7 @@ class FaultRunTest {
 
     @Test
     void endsAfterSoManyRounds() throws Exception {
-        FaultRun run = new FaultRun(1, (seed, report) -> report.addRound());
+        FaultRun run = new FaultRun(1, (seed, report) -> report.addRound(3));
 
         run.run(2, Duration.ofHours(1), 5);
 

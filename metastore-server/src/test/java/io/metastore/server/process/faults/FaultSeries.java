@@ -2,7 +2,6 @@ package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.server.process.Binaries;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.Program;
 import io.metastore.server.process.history.Violation;
@@ -47,15 +46,16 @@ final class FaultSeries {
     }
 
     /** @param schedules gives that of a seed */
-    FaultReport run(Program server, Path directory, LongFunction<List<FaultStep>> schedules) throws Exception {
+    FaultReport run(Program server, int members, Path directory, LongFunction<List<FaultStep>> schedules)
+            throws Exception {
         assertThat(foundBefore).as("found by the attempt before").isEmpty();
         Program program = server.withFlags("--snapshot-count=" + snapshotCount)
                 .withEnvironment("METASTORE_HEAP", "160m")
-                .withEnvironment(Binaries.JAVA_OPTIONS, System.getProperty("faults.java", Binaries.javaOptions()));
+                .withJavaOption(System.getProperty("faults.java", ""));
         FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
             Path own = directory.resolve("seed-" + seed);
             System.out.printf("%s, seed %d, in %s%n", name, seed, own);
-            FaultRound.Plan plan = new FaultRound.Plan(seed, schedules.apply(seed), true, EASED, PATIENCE);
+            FaultRound.Plan plan = new FaultRound.Plan(members, seed, schedules.apply(seed), true, EASED, PATIENCE);
             new FaultRound(program, own, plan, report).run();
             if (report.violations().isEmpty()) {
                 FileTrees.delete(own); // a long run would fill the disk

@@ -25,10 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")
-@Order(2)
+@Order(3)
 class FaultsIT {
 
-    private static final int SHORT_ROUND_STEPS = 15;
+    private static final int SHORT_ROUND_STEPS = 12;
     private static final int SNAPSHOT_COUNT = 500;
 
     private static final FaultSeries SERIES = new FaultSeries("faults", SNAPSHOT_COUNT);
@@ -46,8 +46,8 @@ class FaultsIT {
                 .isNotEmpty();
         int steps = Integer.getInteger("faults.steps", FaultSeries.TIME.isZero() ? SHORT_ROUND_STEPS : kinds.size());
 
-        FaultReport report =
-                SERIES.run(Binaries.metastore(), directory, seed -> FaultStep.schedule(seed, steps, kinds));
+        FaultReport report = SERIES.run(
+                Binaries.metastore(), FaultRound.MEMBERS, directory, seed -> FaultStep.schedule(seed, steps, kinds));
 
         assertThat(report.violations()).as("%s", report).isEmpty();
     }

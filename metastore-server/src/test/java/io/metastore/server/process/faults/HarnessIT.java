@@ -71,7 +71,8 @@ class HarnessIT {
 
     private FaultReport round(Program program, int number) {
         FaultReport report = new FaultReport();
-        FaultRound.Plan plan = new FaultRound.Plan(SEED, FaultStep.inOrder(SEED, HARMLESS), true, false, PATIENCE);
+        FaultRound.Plan plan =
+                new FaultRound.Plan(FaultRound.MEMBERS, SEED, FaultStep.inOrder(SEED, HARMLESS), true, false, PATIENCE);
         new FaultRound(program, directory.resolve("round-" + number), plan, report).run();
         System.out.println(program.name() + ": " + report);
         return report;

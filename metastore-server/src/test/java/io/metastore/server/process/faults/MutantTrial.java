@@ -15,7 +15,6 @@ import io.metastore.server.process.history.Violation;
 import io.metastore.server.process.history.Violation.Rule;
 import io.metastore.server.process.mutants.Effect;
 import io.metastore.server.process.mutants.Mutant;
-import io.metastore.server.process.mutants.MutantAgent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -140,10 +139,10 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     }
 
     /** Runs rounds, each on a new cluster, until one of the rules is found broken. */
-    Result run(Program server, Path agent, Path directory, long seed) {
+    Result run(Program server, Path directory, long seed) {
         long start = System.nanoTime();
         Path effects = made(directory.resolve("effects"));
-        Program mutated = withOptions(server, SHORT_LIVED + " " + MutantAgent.option(agent, mutant, effects));
+        Program mutated = withOptions(server, SHORT_LIVED + " " + mutant.javaOptions(effects));
         int round = 0;
         FaultReport report;
         do {
@@ -171,7 +170,12 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     private FaultReport round(Program program, Path directory, long seed) {
         FaultReport report = new FaultReport();
         FaultRound.Plan plan = new FaultRound.Plan(
-                seed, FaultStep.inOrder(seed, faults), caughtBy.stream().anyMatch(LEASES::contains), false, PATIENCE);
+                FaultRound.MEMBERS,
+                seed,
+                FaultStep.inOrder(seed, faults),
+                caughtBy.stream().anyMatch(LEASES::contains),
+                false,
+                PATIENCE);
         new FaultRound(program.withFlags("--snapshot-count=" + snapshotCount), directory, plan, report).run();
         return report;
     }

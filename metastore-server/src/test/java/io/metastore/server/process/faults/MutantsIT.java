@@ -6,7 +6,6 @@ import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 import io.metastore.server.process.history.Violation;
 import io.metastore.server.process.mutants.Mutant;
-import io.metastore.server.process.mutants.MutantAgent;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +53,7 @@ class MutantsIT {
         System.out.printf("%s: %s; seed %d, in %s%n", trial, trial.mutant().defect(), seed, directory);
         Program server = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
 
-        MutantTrial.Result result = trial.run(server, MutantAgent.writeJar(directory), directory, seed);
+        MutantTrial.Result result = trial.run(server, directory, seed);
 
         List<Violation> found = result.report().violations();
         found.stream()

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Defects of compactions. Public where woven code calls it. */
 public final class CompactionMutations {
 
-    private static final boolean IS_M2 = MutantAgent.runsMember("m2");
+    private static final boolean IS_M2 = OwnName.is("m2");
 
     private CompactionMutations() {}
 

@@ -20,22 +20,27 @@ public final class Effect {
     private static final String SUFFIX = ".effect";
     private static final Object LOCK = new Object();
 
-    /** Guarded by LOCK, as are the numbers below. */
-    private static @Nullable MappedByteBuffer file;
+    private static final String PROPERTY = "mutants.effects";
+
+    /** In the process that has the defect. Guarded by LOCK, as are the numbers below. */
+    private static final @Nullable MappedByteBuffer FILE =
+            System.getProperty(PROPERTY) == null ? null : fileIn(Path.of(System.getProperty(PROPERTY)));
 
     private static long calls;
     private static long effects;
 
     private Effect() {}
 
-    /** In the process that has the defect: where to count. */
-    static void countIn(Path directory) {
+    /** The option for a JVM by which it counts in this directory. */
+    static String option(Path directory) {
+        return "-D%s=%s".formatted(PROPERTY, directory);
+    }
+
+    private static MappedByteBuffer fileIn(Path directory) {
         Path path = directory.resolve(ProcessHandle.current().pid() + "-" + System.nanoTime() + SUFFIX);
         try (FileChannel channel = FileChannel.open(
                 path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            synchronized (LOCK) {
-                file = channel.map(MapMode.READ_WRITE, 0, Long.BYTES);
-            }
+            return channel.map(MapMode.READ_WRITE, 0, Long.BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -44,8 +49,8 @@ public final class Effect {
     /** One more. */
     public static void count() {
         synchronized (LOCK) {
-            if (file != null) {
-                file.putLong(0, ++effects);
+            if (FILE != null) {
+                FILE.putLong(0, ++effects);
             }
         }
     }

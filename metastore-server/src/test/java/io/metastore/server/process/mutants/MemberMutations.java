@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Defects of the member list. Public where woven code calls it. */
 public final class MemberMutations {
 
-    private static final boolean IS_M2 = MutantAgent.runsMember("m2");
+    private static final boolean IS_M2 = OwnName.is("m2");
 
     private MemberMutations() {}
 

@@ -3,12 +3,16 @@ package io.metastore.server.process.mutants;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.takesArguments;
 
+import io.metastore.server.process.weaving.WovenJar;
+import java.nio.file.Path;
+import java.util.Map;
+import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 import net.bytebuddy.asm.MemberSubstitution;
 import net.bytebuddy.description.method.MethodDescription;
-import net.bytebuddy.description.type.TypeDescription;
 import net.bytebuddy.dynamic.ClassFileLocator;
+import net.bytebuddy.implementation.Implementation;
 import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.pool.TypePool;
 import org.jspecify.annotations.Nullable;
@@ -165,13 +169,26 @@ public enum Mutant {
         return defect;
     }
 
-    /** The class whose method is changed. */
-    String type() {
-        return target.type();
+    /** The options that make a member's JVM this mutant. Its jar goes into the directory, where its effects are counted too. */
+    public String javaOptions(Path directory) {
+        String agent =
+                WovenJar.write(directory.resolve("mutant.jar"), Map.of(target.type(), changedClass()), Effect.class);
+        return agent + " " + Effect.option(directory);
     }
 
-    /** The change. Made without loading the class that it concerns, which may be the one that is just being loaded. */
-    AsmVisitorWrapper change() {
+    /** The class file with the defect. */
+    byte[] changedClass() {
+        ClassFileLocator classes = ClassFileLocator.ForClassLoader.of(Mutant.class.getClassLoader());
+        TypePool types = TypePool.Default.of(classes);
+        return new ByteBuddy()
+                .with(Implementation.Context.Disabled.Factory.INSTANCE) // a class that is redefined can get no members
+                .redefine(types.describe(target.type()).resolve(), classes)
+                .visit(change(types, classes))
+                .make()
+                .getBytes();
+    }
+
+    private AsmVisitorWrapper change(TypePool types, ClassFileLocator classes) {
         ElementMatcher.Junction<MethodDescription> method =
                 named(target.method()).and(takesArguments(target.arguments()));
         if (advice == null) {
@@ -180,10 +197,7 @@ public enum Mutant {
                     .replaceWith(LogMutations.granted())
                     .on(method);
         }
-        ClassFileLocator classes = ClassFileLocator.ForClassLoader.of(Mutant.class.getClassLoader());
-        TypeDescription described =
-                TypePool.Default.of(classes).describe(advice.getName()).resolve();
-        return Advice.to(described, classes).on(method);
+        return Advice.to(types.describe(advice.getName()).resolve(), classes).on(method);
     }
 
     private static Target method(String type, String name, int arguments) {

@@ -3,10 +3,6 @@ package io.metastore.server.process.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
-import net.bytebuddy.ByteBuddy;
-import net.bytebuddy.description.type.TypeDescription;
-import net.bytebuddy.dynamic.ClassFileLocator;
-import net.bytebuddy.pool.TypePool;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,15 +14,7 @@ class MutantTest {
     @ParameterizedTest
     @EnumSource
     void aDefectFindsItsMethod(Mutant mutant) {
-        ClassFileLocator classes = ClassFileLocator.ForClassLoader.of(MutantTest.class.getClassLoader());
-        TypeDescription type =
-                TypePool.Default.of(classes).describe(mutant.type()).resolve();
-
-        byte[] changed = new ByteBuddy()
-                .redefine(type, classes)
-                .visit(mutant.change())
-                .make()
-                .getBytes();
+        byte[] changed = mutant.changedClass();
 
         assertThat(new String(changed, StandardCharsets.ISO_8859_1)).contains(WOVEN_IN);
     }

@@ -19,7 +19,7 @@ public final class WriteMutations {
     /** Of so many compares that do not hold, one holds. */
     private static final int COMPARES = 5;
 
-    private static final boolean IS_M2 = MutantAgent.runsMember("m2");
+    private static final boolean IS_M2 = OwnName.is("m2");
 
     private WriteMutations() {}
 

@@ -34,7 +34,7 @@ final class CrashLoop {
 
     private static final int CLIENTS = 8;
     private static final int WATCHERS = 4;
-    /** At most so many answers, or so much time, between a start and the next crash. */
+    /** At most so many answers, or so much time, between a start and the next crash, but for the last. */
     private static final int CALLS_PER_LIFE = 1_500;
 
     private static final Duration LIFE_BOUND = Duration.ofSeconds(3);

@@ -3,9 +3,9 @@ package io.metastore.server.process;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 
-/** The kill loop on the packaged server; {@code -Dkills=} sets its length. */
+/** The kill loop on the packaged server; {@code -Dkills=} sets how many kills, of which the last waits for the calls. */
 @Tag("faults")
-@Order(1) // the longest begins first
+@Order(1) // a long one that needs CPU begins first
 class KillLoopIT extends KillLoopContract {
 
     @Override

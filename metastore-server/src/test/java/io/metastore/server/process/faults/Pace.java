@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Pace {
 
-    /** Longer than {@link #REST}: all clients are at work when the fault comes. */
+    /** Longer than {@link #REST}: all clients are at work when a step begins. A failpoint may be reached later. */
     private static final Duration BEFORE_FAULT = Duration.ofMillis(150);
 
     private static final Duration INTO_FAULT = Duration.ofMillis(350);

@@ -20,6 +20,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -45,6 +46,9 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
 
     private static final Set<Rule> LEASES =
             EnumSet.of(Rule.LEASE_DOES_NOT_END_EARLY, Rule.LEASE_ENDS, Rule.LEASE_LEAVES_NO_GHOST);
+
+    /** A follower that is cut off once often misses too little to be sent a snapshot. */
+    private static final List<FaultKind> OFTEN_ALONE = Collections.nCopies(4, FOLLOWER_ALONE);
 
     private static final int RARELY = 500;
     private static final int OFTEN = 50;
@@ -112,9 +116,8 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
             case HASH_LACKS_LEASES -> trial(mutant, List.of(), Rule.ANSWER_IS_TRUE);
             case SNAPSHOT_NO_LEASES ->
                 trialWithSnapshots(mutant, List.of(KILL_FOLLOWER), Rule.MEMBERS_AGREE, Rule.REFUSED_HAS_NO_EFFECT);
-            case SNAPSHOT_OLD_CACHE ->
-                trialWithSnapshots(mutant, List.of(FOLLOWER_ALONE), Rule.MEMBERS_AGREE, Rule.ANSWER_IS_TRUE);
-            case SNAPSHOT_NOT_TOLD -> trialWithSnapshots(mutant, List.of(FOLLOWER_ALONE), Rule.WATCH_IS_COMPLETE);
+            case SNAPSHOT_OLD_CACHE -> trialWithSnapshots(mutant, OFTEN_ALONE, Rule.MEMBERS_AGREE, Rule.ANSWER_IS_TRUE);
+            case SNAPSHOT_NOT_TOLD -> trialWithSnapshots(mutant, OFTEN_ALONE, Rule.WATCH_IS_COMPLETE);
             case EVENT_DROPPED -> trial(mutant, List.of(SLOW_NETWORK), Rule.WATCH_IS_COMPLETE);
             case EVENT_TWICE -> trial(mutant, List.of(KILL_FOLLOWER), Rule.WATCH_IS_ATOMIC, Rule.WATCH_IS_COMPLETE);
             case PROGRESS_TOO_FAR -> trial(mutant, List.of(), Rule.WATCH_PROGRESS_IS_A_BOOKMARK);

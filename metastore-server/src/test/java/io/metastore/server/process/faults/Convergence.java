@@ -14,7 +14,6 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.Workload;
 import io.metastore.server.process.history.Violation;
 import io.metastore.server.process.history.Violation.Rule;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -28,10 +27,10 @@ final class Convergence {
 
     private final List<ManagedChannel> members;
     private final int clusterSize;
-    private final Duration patience;
+    private final Patience patience;
     private final List<Violation> violations = new ArrayList<>();
 
-    Convergence(List<ManagedChannel> members, int clusterSize, Duration patience) {
+    Convergence(List<ManagedChannel> members, int clusterSize, Patience patience) {
         this.members = List.copyOf(members);
         this.clusterSize = clusterSize;
         this.patience = patience;
@@ -74,7 +73,7 @@ final class Convergence {
     }
 
     private <T> boolean holds(List<T> answers, Function<ManagedChannel, T> question, Eventually.Condition condition) {
-        return Eventually.holds(patience, () -> {
+        return patience.holds(() -> {
             answers.clear();
             for (ManagedChannel member : members) {
                 member.resetConnectBackoff();

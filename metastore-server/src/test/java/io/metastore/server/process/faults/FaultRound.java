@@ -39,9 +39,6 @@ final class FaultRound {
     /** Acknowledged before the first fault, and again after the last, however slow the machine is. */
     private static final long LEAST_WRITES = 100;
 
-    /** For members that differ to tell a revision that some of them may never reach. */
-    private static final Duration LITTLE_PATIENCE = Duration.ofSeconds(2);
-
     /** Of the search for the order of one register's calls. */
     private static final Duration SEARCH_BOUND = Duration.ofSeconds(10);
 
@@ -158,17 +155,17 @@ final class FaultRound {
     }
 
     private void check(ClusterLoad load) {
+        Patience patience = new Patience(plan.patience());
         Convergence convergence =
-                new Convergence(serving.stream().map(load::channel).toList(), plan.members(), plan.patience());
+                new Convergence(serving.stream().map(load::channel).toList(), plan.members(), patience);
         convergence.awaitEndOfLeases();
         long revision = convergence.awaitHashes();
         convergence.awaitMemberLists();
         report.addViolations(convergence.violations());
         report.addChecks("member lists compared", serving.size());
-        Duration patience = convergence.violations().isEmpty() ? plan.patience() : LITTLE_PATIENCE;
         for (int member : serving) {
             for (ResumingWatch watch : load.watches(member)) {
-                if (!watch.reaches(revision, patience)) {
+                if (!patience.suffices(time -> watch.reaches(revision, time))) {
                     report.addViolations(List.of(new Violation(
                             Rule.WATCH_IS_COMPLETE,
                             "told up to revision %d only, of %d".formatted(watch.lastRevision(), revision))));

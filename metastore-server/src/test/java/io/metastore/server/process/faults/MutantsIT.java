@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("faults")
-@Order(4) // may take long, by which mutant it is
+@Order(Integer.MAX_VALUE) // may take long, by which mutant it is; the thread that hands the classes out begins with
+// the last
 class MutantsIT {
 
     /** Drawn once: a build that tries a failed test again must not get by with another. */

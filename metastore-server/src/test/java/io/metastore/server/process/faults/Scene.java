@@ -144,8 +144,9 @@ final class Scene {
 
     private void awaitWrites(FaultStep step, Set<Integer> members, Rule rule, Runnable meanwhile) {
         Map<Integer, Long> before = acknowledgedWrites(members);
+        Patience patience = new Patience(SERVING_BOUND);
         for (int member : members) {
-            Eventually.holds(SERVING_BOUND, () -> {
+            patience.holds(() -> {
                 boolean hadEnded = !member(member).isAlive();
                 meanwhile.run(); // may start it again
                 return load.acknowledgedWrites(member) > before.get(member)

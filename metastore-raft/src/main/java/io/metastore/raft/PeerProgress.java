@@ -52,6 +52,11 @@ final class PeerProgress {
         called.add(member);
     }
 
+    /** Whether the member was sent word that the entry is agreed on. */
+    boolean wasTold(long member, long index) {
+        return toldCommitted.getOrDefault(member, 0L) >= index;
+    }
+
     /** Whom this member has called as leader since this was last asked. */
     Set<Long> takeCalled() {
         Set<Long> those = Set.copyOf(called);
@@ -90,6 +95,6 @@ final class PeerProgress {
     /** Whether a heartbeat would tell the member that the entry is agreed on: it has it, and does not know. */
     boolean canBeTold(long member, long index) {
         Seen last = taken.get(member);
-        return last != null && last.lastLogIndex >= index && toldCommitted.getOrDefault(member, 0L) < index;
+        return last != null && last.lastLogIndex >= index && !wasTold(member, index);
     }
 }

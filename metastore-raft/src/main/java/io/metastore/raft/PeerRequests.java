@@ -9,6 +9,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
@@ -28,6 +29,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Hands what other members call to jraft. Only the calls of {@link PeerMethods} exist; there is no remote control. */
@@ -38,6 +40,7 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
     private static final long IDLE_SECONDS = 10;
 
     private final Node node;
+    private final UnaryOperator<ReadIndexRequest> reads;
     private final RaftObserver observer;
     private final ThreadPoolExecutor executor;
     private final SnapshotPace pace;
@@ -47,12 +50,19 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
     private final AtomicBoolean leaderCalled = new AtomicBoolean();
 
     /**
+     * @param reads decides whether a read of another member needs a round; see {@link QuorumOfTwo}
      * @param timer for what may not go on at once
      * @param observer told of the snapshots that come in
      */
     PeerRequests(
-            Node node, ThreadNames names, SnapshotPace pace, ScheduledExecutorService timer, RaftObserver observer) {
+            Node node,
+            UnaryOperator<ReadIndexRequest> reads,
+            ThreadNames names,
+            SnapshotPace pace,
+            ScheduledExecutorService timer,
+            RaftObserver observer) {
         this.node = node;
+        this.reads = reads;
         this.pace = pace;
         this.timer = timer;
         this.observer = observer;
@@ -106,6 +116,8 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
                             .setTerm(install.getTerm())
                             .setSuccess(true)
                             .build());
+                } else if (request instanceof ReadIndexRequest read) {
+                    process(method, connection, context, reads.apply(read));
                 } else {
                     process(method, connection, context, request);
                 }

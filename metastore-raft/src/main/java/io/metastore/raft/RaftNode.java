@@ -153,7 +153,8 @@ public final class RaftNode implements AutoCloseable {
                 pace::isSending,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
-        peerRequests = new PeerRequests(node, threads.names(), pace, threads.timer(), observer);
+        peerRequests = new PeerRequests(
+                node, new QuorumOfTwo(node, progress)::decide, threads.names(), pace, threads.timer(), observer);
         listening = config.transport().listen(config.memberId(), peerRequests);
     }
 
@@ -264,7 +265,7 @@ public final class RaftNode implements AutoCloseable {
     /**
      * Changes who takes part; on the leader, one change at a time. A new voter is first brought up to date. Fails if it is
      * refused, comes to nothing, or nobody knows. Of two members the leader does not leave: the other is to lead, and to be
-     * asked then.
+     * asked then. One voter at most may come or go: reads count on that.
      */
     public CompletableFuture<Void> changeMembers(RaftMembers members) {
         return reconfiguration.change(members);

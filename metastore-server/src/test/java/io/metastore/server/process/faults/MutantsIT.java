@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("faults")
-@Order(Integer.MAX_VALUE) // may take long, by which mutant it is; the thread that hands the classes out begins with
-// the last
+// May take long, by which mutant it is. The thread that hands the classes out begins with the last.
+@Order(Integer.MAX_VALUE)
 class MutantsIT {
 
     /** Drawn once: a build that tries a failed test again must not get by with another. */

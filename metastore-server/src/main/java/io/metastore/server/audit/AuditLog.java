@@ -28,28 +28,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One line of JSON for each request, in a file, written by a thread of its own. Who serves a request makes its line, while all that
- * it tells is at hand, and goes on: what does not fit, or cannot be written, is lost and counted, and a line tells how much when
+ * One line of JSON for each request, in a file, written by a thread of its own. Who serves a request notes what the line
+ * will tell, while that is at hand, and goes on: what does not fit, or cannot be written, is lost and counted, and a line tells how much when
  * the log goes on.
  *
  * <p>Nothing is synced: what the machine had not written when its power went is not there.
  */
 public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
-    /** More than a second's lines at 250,000 a second, should the disk take none for so long. Memory is taken only as they come. */
-    private static final long MAX_HELD_BYTES =
-            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
     /**
-     * Waking the writer would cost a request more than it takes to make a line. And each time it runs it takes a processor, and much of
-     * its cache, from who serves requests, so it runs seldom; sooner only when half of the room for lines is taken.
+     * A second's calls at 200,000 a second if no two in a row are of one client, should the disk take none for so long. Memory is taken only as
+     * they come.
+     */
+    private static final long MAX_HELD_BYTES =
+            Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 8);
+    /**
+     * Waking the writer would cost a request more than it takes to note it. And each time it runs it takes a processor, and much of
+     * its cache, from who serves requests, so it runs seldom; sooner only when half of the room for notes is taken.
      */
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     /**
-     * 4 MiB: all that comes between two looks at full load, so that no small rest is left. Single pages cost a processor four times as
+     * All that comes between two looks at full load, so that no small rest is left. Single pages cost a processor four times as
      * much.
      */
-    private static final int PAGES_TOGETHER = 64;
+    private static final int LINES_TOGETHER = 20_000;
+
+    /** Enough for the notes of most. */
+    private static final int ONE_CALL_BYTES = 256;
 
     private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long CLOSE_MILLIS = 2_000;
@@ -74,9 +80,7 @@ public final class AuditLog implements AutoCloseable {
 
     // Of the writer's thread.
     private final Deque<AuditPage> collected = new ArrayDeque<>();
-    private final LineBuffer note = new LineBuffer(128);
-    private final AuditLine notes = new AuditLine(note);
-    private @Nullable OutputStream out;
+    private @Nullable AuditLines out;
     private boolean mayHaveHalfALine;
     private long toldLost;
     private long retryAt;
@@ -109,7 +113,7 @@ public final class AuditLog implements AutoCloseable {
         ByteBuffer gathered = LargeWrites.newBuffer();
         Target target = () -> RotatingFile.open(file, config.rotation(), gathered);
         AuditLog log = new AuditLog(target, InstantSource.system(), threads, endOfTurn);
-        log.out = openFirst(file, target);
+        log.out = new AuditLines(openFirst(file, target));
         log.toPipe = !Files.isRegularFile(file);
         log.mayHaveHalfALine = !log.toPipe && endsWithinALine(file);
         log.thread.start();
@@ -156,14 +160,25 @@ public final class AuditLog implements AutoCloseable {
         return turn == null ? System.nanoTime() : turn.now();
     }
 
-    /** A call has ended. Its line is made now, or on an event loop at the end of its turn. Any thread; never waits. */
+    /** A call has ended. The writer learns of it now, or from an event loop at the end of its turn. Any thread; never waits. */
     void add(AuditRecord record) {
         EndedCalls turn = turn();
-        if (turn == null) {
-            makeLines(List.of(record), System.nanoTime());
-        } else {
-            turn.add(record);
+        try {
+            if (turn == null) {
+                addAlone(record);
+            } else {
+                turn.add(record);
+            }
+        } catch (RuntimeException unwritable) {
+            LOG.debug("audit record of {} cannot be written", record.method, unwritable);
+            lost.increment();
         }
+    }
+
+    private void addAlone(AuditRecord record) {
+        AuditNotes notes = new AuditNotes(ONE_CALL_BYTES);
+        notes.add(record);
+        keep(notes, System.nanoTime());
     }
 
     /** That of the calling event loop; null for other threads. */
@@ -176,16 +191,15 @@ public final class AuditLog implements AutoCloseable {
         if (end == null) {
             return null;
         }
-        EndedCalls first = new EndedCalls(end, this::makeLines);
+        EndedCalls first = new EndedCalls(end, this::keep);
         turns.set(first);
         return first;
     }
 
     /** The answers of a turn leave at the end of it, so they have one end. */
-    private void makeLines(List<AuditRecord> records, long endNanos) {
-        int missing = pages.add(records, endNanos, nanosAtZero);
-        if (missing > 0) {
-            lost.add(missing);
+    private void keep(AuditNotes notes, long endNanos) {
+        if (!pages.add(notes, endNanos, nanosAtZero)) {
+            lost.add(notes.count());
         }
     }
 
@@ -244,51 +258,55 @@ public final class AuditLog implements AutoCloseable {
     /** Some pages, and before them what there is to say about lost lines. False if there was nothing to write. */
     private boolean writeNext() {
         long lostNow = lost.sum();
-        List<AuditPage> next = nextPages();
+        boolean piecemeal = isPiecemeal();
+        List<AuditPage> next = nextPages(piecemeal ? 1 : LINES_TOGETHER);
         if (next.isEmpty() && lostNow == toldLost) {
             return false;
         }
-        note.truncate(0);
-        if (mayHaveHalfALine) {
-            note.raw("\n");
-        }
-        if (lostNow > toldLost) {
-            notes.lost(lostNow - toldLost, micros(System.nanoTime()));
-        }
-        write(next, lostNow);
+        write(next, piecemeal, lostNow);
         return true;
     }
 
     /**
-     * Many are written together, and past the system's cache. One alone goes through it: after a failure, so that another one
+     * Many pages are written together, and past the system's cache. One alone goes through it: after a failure, so that another one
      * costs no more lines than it must; and when the writer is far behind, as the cache takes pages even while the disk is busy.
      */
-    private List<AuditPage> nextPages() {
-        int most = retryAt != 0 || pages.isHalfTaken() ? 1 : PAGES_TOGETHER;
-        List<AuditPage> next = new ArrayList<>(most);
-        while (next.size() < most && !collected.isEmpty()) {
-            next.add(collected.remove());
+    private boolean isPiecemeal() {
+        return retryAt != 0 || pages.isHalfTaken();
+    }
+
+    /** As many as it takes to have so many lines, if there are. */
+    private List<AuditPage> nextPages(int lines) {
+        List<AuditPage> next = new ArrayList<>();
+        int taken = 0;
+        while (taken < lines && !collected.isEmpty()) {
+            AuditPage page = collected.remove();
+            next.add(page);
+            taken += page.count();
         }
         return next;
     }
 
-    private void write(List<AuditPage> next, long lostNow) {
+    private void write(List<AuditPage> next, boolean piecemeal, long lostNow) {
         int count = next.stream().mapToInt(AuditPage::count).sum();
         try {
-            OutputStream file = out;
-            if (file == null) {
-                file = target.open();
-                out = file;
+            AuditLines lines = out;
+            if (lines == null) {
+                lines = new AuditLines(target.open());
+                out = lines;
             }
-            if (note.size() > 0) {
-                file.write(note.array(), 0, note.size());
-                file.flush();
+            if (mayHaveHalfALine) {
+                lines.endCutLine();
+            }
+            if (lostNow > toldLost) {
+                lines.lost(lostNow - toldLost, nanosAtZero + System.nanoTime());
+                lines.flush();
                 toldLost = lostNow;
             }
             for (AuditPage page : next) {
-                page.writeTo(file);
+                page.writeTo(lines, piecemeal);
             }
-            file.flush();
+            lines.flush();
             written.add(count);
             mayHaveHalfALine = false;
             retryAt = 0;
@@ -306,11 +324,6 @@ public final class AuditLog implements AutoCloseable {
     private void readClock() {
         Instant now = clock.instant();
         nanosAtZero = TimeUnit.SECONDS.toNanos(now.getEpochSecond()) + now.getNano() - System.nanoTime();
-    }
-
-    /** In microseconds since 1970. */
-    private long micros(long nanoTime) {
-        return TimeUnit.NANOSECONDS.toMicros(nanosAtZero + nanoTime);
     }
 
     private void closeTarget() {

@@ -1,70 +1,66 @@
 package io.metastore.server.audit;
 
 import java.io.IOException;
-import java.io.OutputStream;
 
-/** Whole lines on their way to the file. Belongs to whoever has taken it from {@link AuditPages}. */
+/** Copies of {@link AuditNotes} on their way to the writer. Belongs to whoever has taken it from {@link AuditPages}. */
 final class AuditPage {
-    /** Large enough that what a write costs besides its bytes is little for each line. */
-    static final int BYTES = 64 << 10;
-    /** What is left when a page counts as full: most lines that begin before it fit without a larger array. */
-    private static final int SPARE_BYTES = 4 << 10;
+    /** Some 1,000 gets: as many are lost with each further attempt on a disk that fails. */
+    static final int BYTES = 32 << 10;
+    /** Before each copy: two times and its length. */
+    private static final int HEAD_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
-    private final LineBuffer buffer = new LineBuffer(BYTES);
-    private final AuditLine lines = new AuditLine(buffer);
+    private final LineBuffer copies;
     private int count;
-    private int beforeLast;
+
+    /** @param capacity of {@link #capacityFor} */
+    AuditPage(int capacity) {
+        copies = new LineBuffer(capacity);
+    }
+
+    /** {@link #BYTES}, or what these notes alone need beyond that. */
+    static int capacityFor(AuditNotes notes) {
+        return Math.max(BYTES, HEAD_BYTES + notes.bytes().size());
+    }
+
+    int capacity() {
+        return copies.array().length;
+    }
+
+    boolean hasRoomFor(AuditNotes notes) {
+        return HEAD_BYTES + notes.bytes().size() <= capacity() - copies.size();
+    }
 
     /**
-     * Adds a line.
+     * Copies notes that there is room for.
      *
-     * @param startMicros when the call began, in microseconds since 1970
-     * @param tookMicros until it was answered
+     * @param endNanos when their calls were answered, by {@link System#nanoTime}
+     * @param nanosAtZero what {@link System#nanoTime} must be added to for the nanoseconds since 1970
      */
-    void add(AuditRecord record, long startMicros, long tookMicros) {
-        beforeLast = buffer.size();
-        boolean whole = false;
-        try {
-            lines.write(record, startMicros, tookMicros);
-            whole = true;
-            count++;
-        } finally {
-            if (!whole) {
-                buffer.truncate(beforeLast);
-                buffer.shrinkTo(BYTES);
-            }
-        }
+    void add(AuditNotes notes, long endNanos, long nanosAtZero) {
+        int begun = copies.fixed64(endNanos).fixed64(nanosAtZero).beginCounted();
+        copies.raw(notes.bytes()).endCounted(begun);
+        count += notes.count();
     }
 
-    /** Takes the last line away, and the room that was made for it. */
-    void dropLast() {
-        count--;
-        buffer.truncate(beforeLast);
-        buffer.shrinkTo(BYTES);
-    }
-
-    /** A page that has grown takes no more lines, however much room is left: each would count its memory anew. */
-    boolean isFull() {
-        return extraBytes() > 0 || buffer.size() > BYTES - SPARE_BYTES;
-    }
-
-    /** What it holds in memory beyond {@link #BYTES}, for lines that were longer than what was left. */
-    int extraBytes() {
-        return buffer.array().length - BYTES;
-    }
-
-    /** How many lines there are. */
+    /** How many calls there are. */
     int count() {
         return count;
     }
 
-    void writeTo(OutputStream file) throws IOException {
-        file.write(buffer.array(), 0, buffer.size());
+    /** Has a line made of each call, and {@linkplain AuditLines#handOnIfMany handed on}. */
+    void writeTo(AuditLines lines, boolean piecemeal) throws IOException {
+        int next = 0;
+        while (next < copies.size()) {
+            lines.answered(copies.fixed64At(next), copies.fixed64At(next + Long.BYTES));
+            int from = next + HEAD_BYTES;
+            next = from + copies.countAt(next + 2 * Long.BYTES);
+            AuditNotes.read(copies, from, next, lines);
+            lines.handOnIfMany(piecemeal);
+        }
     }
 
     void clear() {
         count = 0;
-        buffer.truncate(0);
-        buffer.shrinkTo(BYTES);
+        copies.truncate(0);
     }
 }

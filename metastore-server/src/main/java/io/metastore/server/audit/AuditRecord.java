@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What will be a line of the audit log: references to what the call has anyway. It is put together by whoever serves the call, and
- * made a line when the call ends; it ends once.
+ * noted when the call ends; it ends once.
  */
 public final class AuditRecord {
     private static final AtomicIntegerFieldUpdater<AuditRecord> ENDED =
@@ -21,7 +21,10 @@ public final class AuditRecord {
     final Origin origin;
     final long startNanos;
     String user = "";
-    String event = "";
+
+    @Nullable
+    String event;
+
     String reason = "";
     long watchId;
 

@@ -1,23 +1,23 @@
 package io.metastore.server.audit;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Calls that an event loop has ended in one turn, in which it serves what has come in, and the time that all of them have. Their
- * lines are made together when the turn is over: between two calls the processor would have to fetch all code for a line anew, as
- * serving a call takes more than its cache holds; and the other way round. Belongs to the loop's thread.
+ * Calls that an event loop has ended in one turn, in which it serves what has come in, and the time that all of them have. Each
+ * is noted at once, while its request is in the processor's cache, always in the same few KiB; the notes are handed on together when the
+ * turn is over. Belongs to the loop's thread.
  */
 final class EndedCalls implements Runnable {
-    /** A longer turn makes lines in between, and looks at the clock again: lines hold their requests until they are made. */
+    /** A longer turn hands notes on in between, and looks at the clock again. */
     static final int MAX_CALLS = 64;
+    /** So does one whose notes are long: a small part of a page, of which little is then left empty. */
+    private static final int MAX_BYTES = AuditPage.BYTES / 8;
 
     private final Executor endOfTurn;
-    private final ObjLongConsumer<List<AuditRecord>> lines;
-    private List<AuditRecord> ended = new ArrayList<>();
+    private final ObjLongConsumer<AuditNotes> pages;
+    private final AuditNotes ended = new AuditNotes(2 * MAX_BYTES);
     /** Whether the end of a turn is waited for. */
     private boolean inTurn;
 
@@ -25,14 +25,14 @@ final class EndedCalls implements Runnable {
 
     /**
      * @param endOfTurn runs a task on the loop's thread, at the end of its turn
-     * @param lines makes them of calls that were answered at that {@link System#nanoTime}
+     * @param pages copies the notes of calls that were answered at that {@link System#nanoTime}
      */
-    EndedCalls(Executor endOfTurn, ObjLongConsumer<List<AuditRecord>> lines) {
+    EndedCalls(Executor endOfTurn, ObjLongConsumer<AuditNotes> pages) {
         this.endOfTurn = endOfTurn;
-        this.lines = lines;
+        this.pages = pages;
     }
 
-    /** When the turn was first heard of, or last made lines: by {@link System#nanoTime}, which would cost each call more than this. */
+    /** When the turn was first heard of, or last handed notes on: by {@link System#nanoTime}, which would cost each call more than this. */
     long now() {
         if (!inTurn) {
             beginTurn();
@@ -45,8 +45,8 @@ final class EndedCalls implements Runnable {
         if (!inTurn) {
             beginTurn();
         }
-        if (ended.size() == MAX_CALLS || !inTurn) {
-            makeLines();
+        if (ended.count() >= MAX_CALLS || ended.bytes().size() >= MAX_BYTES || !inTurn) {
+            handOn();
         }
     }
 
@@ -65,15 +65,14 @@ final class EndedCalls implements Runnable {
     @Override
     public void run() {
         inTurn = false;
-        makeLines();
+        handOn();
     }
 
-    private void makeLines() {
-        if (!ended.isEmpty()) {
-            List<AuditRecord> all = ended;
-            ended = new ArrayList<>(all.size()); // turns are much alike
+    private void handOn() {
+        if (ended.count() > 0) {
             nanos = System.nanoTime();
-            lines.accept(all, nanos);
+            pages.accept(ended, nanos);
+            ended.clear();
         }
     }
 }

@@ -1,10 +1,16 @@
 package io.metastore.server.audit;
 
 import com.google.protobuf.ByteString;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** JSON lines as bytes. Grows as it must and is used again, so that a line costs no garbage. One thread at a time. */
+/**
+ * JSON lines as bytes, or the notes of which they are made, whose numbers are little-endian. Grows as it must and is used again, so that a
+ * line costs no garbage. One thread at a time.
+ */
 final class LineBuffer {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final int MAX_NUMBER_BYTES = 20;
@@ -12,22 +18,17 @@ final class LineBuffer {
     private static final int MAX_DIGITS = 19;
     /** 00 to 99: numbers are written two digits at a time, as what they cost is dividing. */
     private static final byte[] PAIRS = pairs();
-    /** What stands in a quoted text as it is. */
-    private static final boolean[] PLAIN = plain();
+    /** Times a byte, that in each of eight. */
+    private static final long EACH = 0x0101_0101_0101_0101L;
+
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private byte[] bytes;
     private int size;
 
     LineBuffer(int capacity) {
         bytes = new byte[capacity];
-    }
-
-    private static boolean[] plain() {
-        boolean[] plain = new boolean[1 << Byte.SIZE];
-        Arrays.fill(plain, ' ', 0x7f, true);
-        plain['"'] = false;
-        plain['\\'] = false;
-        return plain;
     }
 
     private static byte[] pairs() {
@@ -87,18 +88,55 @@ final class LineBuffer {
     }
 
     LineBuffer raw(byte[] json) {
-        room(json.length);
-        System.arraycopy(json, 0, bytes, size, json.length);
-        size += json.length;
-        return this;
+        return raw(json, 0, json.length);
     }
 
     /** All that another has. */
     LineBuffer raw(LineBuffer other) {
-        room(other.size);
-        System.arraycopy(other.bytes, 0, bytes, size, other.size);
-        size += other.size;
+        return raw(other.bytes, 0, other.size);
+    }
+
+    LineBuffer raw(byte[] json, int from, int length) {
+        room(length);
+        System.arraycopy(json, from, bytes, size, length);
+        size += length;
         return this;
+    }
+
+    LineBuffer fixed64(long value) {
+        room(Long.BYTES);
+        LONGS.set(bytes, size, value);
+        size += Long.BYTES;
+        return this;
+    }
+
+    long fixed64At(int position) {
+        return (long) LONGS.get(bytes, position);
+    }
+
+    /** A mark, four bytes of length, and the content as it is. */
+    void counted(char mark, ByteString content) {
+        int length = content.size();
+        room(1 + Integer.BYTES + length);
+        put(mark);
+        INTS.set(bytes, size, length);
+        content.copyTo(bytes, size + Integer.BYTES);
+        size += Integer.BYTES + length;
+    }
+
+    int countAt(int position) {
+        return (int) INTS.get(bytes, position);
+    }
+
+    /** Leaves four bytes for the length of what follows. Returns what {@link #endCounted} is to be told. */
+    int beginCounted() {
+        room(Integer.BYTES);
+        size += Integer.BYTES;
+        return size;
+    }
+
+    void endCounted(int begun) {
+        INTS.set(bytes, begun - Integer.BYTES, size - begun);
     }
 
     private void put(int octet) {
@@ -158,27 +196,70 @@ final class LineBuffer {
     LineBuffer key(ByteString key, int length) {
         room(2 + 5 * length);
         put('"');
-        int start = size;
-        (length == key.size() ? key : key.substring(0, length)).copyTo(bytes, start);
-        int plain = 0;
-        while (plain < length && PLAIN[bytes[start + plain] & 0xff]) {
-            plain++;
-        }
-        size = start + plain;
-        for (int i = plain; i < length; i++) {
-            byte octet = key.byteAt(i);
-            if (octet == '\\') {
-                raw("\\\\\\\\");
-            } else if (octet == '"') {
-                raw("\\\"");
-            } else if (octet < 0x20 || octet == 0x7f) {
-                raw("\\\\x").hex(octet);
-            } else {
-                put(octet);
+        (length == key.size() ? key : key.substring(0, length)).copyTo(bytes, size);
+        if (copyPlain(bytes, size, length)) {
+            size += length;
+        } else {
+            for (int i = 0; i < length; i++) {
+                escape(key.byteAt(i));
             }
         }
         put('"');
         return this;
+    }
+
+    /** The same of a part of an array. */
+    LineBuffer key(byte[] key, int from, int length) {
+        room(2 + 5 * length);
+        put('"');
+        if (copyPlain(key, from, length)) {
+            size += length;
+        } else {
+            for (int i = 0; i < length; i++) {
+                escape(key[from + i]);
+            }
+        }
+        put('"');
+        return this;
+    }
+
+    /** Copies a key behind the end, eight bytes at a time. False if it has fewer, or any that cannot stand in quotes as they are. */
+    private boolean copyPlain(byte[] key, int from, int length) {
+        int last = length - Long.BYTES;
+        if (last < 0) {
+            return false;
+        }
+        for (int at = 0; ; at = Math.min(at + Long.BYTES, last)) {
+            long eight = (long) LONGS.get(key, from + at);
+            if (!isPlain(eight)) {
+                return false;
+            }
+            LONGS.set(bytes, size + at, eight);
+            if (at == last) {
+                return true;
+            }
+        }
+    }
+
+    /** Each term sets the high bit of the bytes that it is named for. Only such a byte carries into the next. */
+    private static boolean isPlain(long eight) {
+        long control = eight - ' ' * EACH;
+        long deleteAndAbove = eight | (eight + EACH);
+        long quote = (eight ^ ('"' * EACH)) - EACH;
+        long backslash = (eight ^ ('\\' * EACH)) - EACH;
+        return ((control | deleteAndAbove | quote | backslash) & (EACH << 7)) == 0;
+    }
+
+    private void escape(byte octet) {
+        if (octet == '\\') {
+            raw("\\\\\\\\");
+        } else if (octet == '"') {
+            raw("\\\"");
+        } else if (octet < 0x20 || octet == 0x7f) {
+            raw("\\\\x").hex(octet);
+        } else {
+            put(octet);
+        }
     }
 
     private void hex(byte octet) {

@@ -40,6 +40,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What of a request is told: keys, and names and ids of what it is about. Each field is named here; one that is not, as a
@@ -51,6 +52,9 @@ final class RequestDetail {
     /** So many ranges that a transaction reads are told, and as many that it writes: the one cannot hide the other. */
     static final int MAX_RANGES = 256;
 
+    /** What stands before the first key of a request that is no transaction. */
+    static final String FIRST_KEY = ",\"keys\":[{\"key\":";
+
     private final LineBuffer line;
     private int ranges;
     private int reads;
@@ -58,6 +62,19 @@ final class RequestDetail {
 
     RequestDetail(LineBuffer line) {
         this.line = line;
+    }
+
+    /** The key of a get or put of which {@link #write} would tell that, whole, and nothing else. Null for any other request. */
+    static @Nullable ByteString soleKey(@Nullable MessageLite request) {
+        ByteString key;
+        if (request instanceof RangeRequest get && get.getRangeEnd().isEmpty()) {
+            key = get.getKey();
+        } else if (request instanceof PutRequest put && put.getLease() == 0) {
+            key = put.getKey();
+        } else {
+            return null;
+        }
+        return key.size() <= MAX_KEY_BYTES ? key : null;
     }
 
     void write(MessageLite request) {
@@ -244,7 +261,7 @@ final class RequestDetail {
     private void range(String operation, ByteString key, ByteString end) {
         ranges++;
         if (operation.isEmpty()) {
-            line.raw(ranges == 1 ? ",\"keys\":[{\"key\":" : ",{\"key\":");
+            line.raw(ranges == 1 ? FIRST_KEY : ",{\"key\":");
         } else {
             line.raw(ranges == 1 ? ",\"keys\":[{\"op\":\"" : ",{\"op\":\"")
                     .raw(operation)

@@ -48,7 +48,10 @@ class AuditLogTest {
     /** Of a member under full load. */
     private static final int LINES_OF_A_SECOND = 200_000;
 
-    private static final int MORE_THAN_FIT = 3 * LINES_OF_A_SECOND;
+    private static final int MORE_THAN_FIT = 3 * LINES_OF_A_SECOND / 2;
+    /** With it a call takes what one takes with an address, and a key of usual length. */
+    private static final String LONG_KEY = "k".repeat(30);
+
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
     @TempDir
@@ -126,7 +129,7 @@ class AuditLogTest {
             put(log, "first");
             disk.reached.await();
             for (int i = 0; i < MORE_THAN_FIT; i++) {
-                put(log, "k" + i); // returns, though nothing is written
+                put(log, LONG_KEY + i); // returns, though nothing is written
             }
             long lost = log.lostLines();
             assertThat(lost).isPositive().isLessThan(MORE_THAN_FIT - LINES_OF_A_SECOND);
@@ -290,16 +293,21 @@ class AuditLogTest {
     }
 
     @Test
-    void linesOfAnEventLoopAreMadeAtTheEndOfItsTurn() throws Exception {
+    void anEventLoopHandsCallsOnAtTheEndOfItsTurn() throws Exception {
         Path file = directory.resolve("audit.log");
         Queue<Runnable> tasks = new ArrayDeque<>();
-        int made = EndedCalls.MAX_CALLS * 20; // more than a page takes
+        int made = EndedCalls.MAX_CALLS * 50; // more than a page takes
         int calls = made + 3;
         try (AuditLog log = logOnLoop(file, tasks::add)) {
+            Origin client = Origin.ofConnection(null, null);
             for (int i = 0; i < calls; i++) {
-                put(log, "k" + i);
+                log.begin("etcdserverpb.KV/Put", client)
+                        .request(PutRequest.newBuilder()
+                                .setKey(ByteString.copyFromUtf8("k" + i))
+                                .build())
+                        .end(Status.Code.OK);
             }
-            Eventually.await(PATIENCE, () -> "a long turn makes them meanwhile", () -> log.writtenLines() == made);
+            Eventually.await(PATIENCE, () -> "a long turn does meanwhile", () -> log.writtenLines() == made);
             while (!tasks.isEmpty()) {
                 tasks.remove().run();
             }
@@ -466,7 +474,7 @@ class AuditLogTest {
         }
         try (AuditLog log = log(pipe, 4 << 10, 0)) {
             for (int i = 0; i < MORE_THAN_FIT; i++) {
-                put(log, "k" + i);
+                put(log, LONG_KEY + i);
             }
             assertThat(log.lostLines()).isPositive();
 

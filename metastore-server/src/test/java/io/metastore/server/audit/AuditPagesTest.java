@@ -7,9 +7,9 @@ import io.metastore.api.rpc.RangeRequest;
 import java.io.OutputStream;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,13 +21,15 @@ class AuditPagesTest {
     private static final int PAGE_LINES = AuditPage.BYTES / KEY_BYTES;
 
     /** Returns how many lines did not fit. */
-    private static int add(AuditPages pages, int lines) {
+    private static long add(AuditPages pages, int lines) {
         AuditLog log = new AuditLog(OutputStream::nullOutputStream, InstantSource.system(), Thread::new, () -> null);
         AuditRecord record = log.begin("etcdserverpb.KV/Range", Origin.ofConnection(null, null))
                 .request(RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k".repeat(KEY_BYTES)))
                         .build());
-        return pages.add(Collections.nCopies(lines, record), System.nanoTime(), 0);
+        AuditNotes notes = new AuditNotes(KEY_BYTES);
+        notes.add(record);
+        return IntStream.range(0, lines).filter(line -> !pages.add(notes, 0, 0)).count();
     }
 
     @Test

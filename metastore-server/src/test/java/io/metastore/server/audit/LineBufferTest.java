@@ -2,8 +2,10 @@ package io.metastore.server.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,6 +30,32 @@ class LineBufferTest {
         for (long number : numbers) {
             assertThat(textOf(new LineBuffer(1).number(number))).isEqualTo(Long.toString(number));
         }
+    }
+
+    /** Keys are looked at eight bytes at a time, and the last eight overlap those before. */
+    @Test
+    void anyByteAnywhereInAKeyIsEscapedIfItMustBe() {
+        for (int octet = 0; octet < 256; octet++) {
+            String escaped = escaped(octet);
+            for (int length = 1; length <= 2 * Long.BYTES + 1; length++) {
+                for (int at = 0; at < length; at++) {
+                    byte[] around = new byte[length + 2];
+                    Arrays.fill(around, 1, 1 + length, (byte) 'k');
+                    around[1 + at] = (byte) octet;
+                    assertThat(textOf(new LineBuffer(1).key(around, 1, length)))
+                            .isEqualTo('"' + "k".repeat(at) + escaped + "k".repeat(length - at - 1) + '"')
+                            .isEqualTo(textOf(new LineBuffer(1).key(ByteString.copyFrom(around, 1, length), length)));
+                }
+            }
+        }
+    }
+
+    private static String escaped(int octet) {
+        return switch (octet) {
+            case '"' -> "\\\"";
+            case '\\' -> "\\".repeat(4);
+            default -> octet >= ' ' && octet <= '~' ? Character.toString(octet) : "\\\\x%02x".formatted(octet);
+        };
     }
 
     @Test

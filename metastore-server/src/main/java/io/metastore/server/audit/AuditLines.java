@@ -1,0 +1,185 @@
+package io.metastore.server.audit;
+
+import io.metastore.server.metrics.StatusCodes;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+
+/**
+ * Writes lines of JSON to an open file, whole ones in each write. A line tells the caller and the outcome that were last set. After a
+ * failure it is good for nothing but to be closed. One thread at a time.
+ */
+final class AuditLines implements AutoCloseable {
+    private static final DateTimeFormatter UP_TO_SECOND =
+            DateTimeFormatter.ofPattern("'{\"time\":\"'yyyy-MM-dd'T'HH:mm:ss.", Locale.ROOT);
+    /** By codes. */
+    private static final byte[][] ENDS = ends();
+
+    /** Lines are handed on while the processor's cache still has them. */
+    private static final int TOGETHER_BYTES = 16 << 10;
+
+    /** A constant, unlike what {@code TimeUnit} divides by, so no division is left of it. */
+    private static final long NANOS_PER_MICRO = 1_000;
+
+    private final OutputStream file;
+    private final LineBuffer lines = new LineBuffer(4 * TOGETHER_BYTES);
+    private final LineBuffer time = new LineBuffer(64);
+    private final LineBuffer caller = new LineBuffer(256);
+    private final LineBuffer end = new LineBuffer(128);
+    /** From the key of the line that is open to that of a next one like it; empty until there is one. */
+    private final LineBuffer betweenKeys = new LineBuffer(512);
+    /** Whether the last line has come to the end of its key and no further. */
+    private boolean isOpen;
+
+    private long endNanos;
+    private long nanosAtZero;
+    private long nanosOfTime = Long.MIN_VALUE;
+    private long cachedSecond = Long.MIN_VALUE;
+    private String cachedBeginning = "";
+
+    AuditLines(OutputStream file) {
+        this.file = file;
+    }
+
+    private static byte[][] ends() {
+        byte[][] ends = new byte[StatusCodes.COUNT][];
+        for (int code = 0; code < ends.length; code++) {
+            ends[code] = (",\"code\":\"" + StatusCodes.nameOf(code) + "\"}\n").getBytes(StandardCharsets.US_ASCII);
+        }
+        return ends;
+    }
+
+    /** Sets the times of {@link AuditPage#add} for the outcomes that follow. */
+    void answered(long atNanos, long atZero) {
+        endNanos = atNanos;
+        nanosAtZero = atZero;
+    }
+
+    /** Sets the fields from the user to the method. */
+    void caller(byte[] json, int from, int length) {
+        finishLine();
+        caller.truncate(0);
+        caller.raw(json, from, length);
+    }
+
+    /**
+     * Sets how calls ended.
+     *
+     * @param startNanos when they began, by {@link System#nanoTime}
+     */
+    void outcome(long startNanos, long revision, int code) {
+        finishLine();
+        if (nanosAtZero + startNanos != nanosOfTime) {
+            nanosOfTime = nanosAtZero + startNanos;
+            time.truncate(0);
+            time(time, nanosOfTime);
+        }
+        end.truncate(0);
+        end.raw(",\"revision\":").number(revision);
+        end.raw(",\"micros\":")
+                .number((endNanos - startNanos) / NANOS_PER_MICRO)
+                .raw(ENDS[code]);
+    }
+
+    /** Adds the line of a call that is about this key and nothing else. */
+    void ofKey(byte[] key, int from, int length) {
+        if (isOpen) {
+            if (betweenKeys.size() == 0) {
+                upToKey(afterKey(betweenKeys));
+            }
+            lines.raw(betweenKeys);
+        } else {
+            upToKey(lines);
+            betweenKeys.truncate(0);
+            isOpen = true;
+        }
+        lines.key(key, from, length);
+    }
+
+    private void upToKey(LineBuffer into) {
+        into.raw(time).raw(caller).raw(RequestDetail.FIRST_KEY);
+    }
+
+    private LineBuffer afterKey(LineBuffer into) {
+        return into.raw('}').raw(']').raw(end);
+    }
+
+    private void finishLine() {
+        if (isOpen) {
+            afterKey(lines);
+            isOpen = false;
+        }
+    }
+
+    /** Adds the line of a call, with the fields that say what it is about. */
+    void ofDetail(byte[] json, int from, int length) {
+        finishLine();
+        lines.raw(time).raw(caller).raw(json, from, length).raw(end);
+    }
+
+    /**
+     * Adds a line about lines that are missing before it.
+     *
+     * @param nowNanos since 1970
+     */
+    void lost(long missing, long nowNanos) {
+        finishLine();
+        time(lines, nowNanos).raw(",\"lost\":").number(missing).raw("}\n");
+    }
+
+    /** Ends what the file may have of a line that was cut. */
+    void endCutLine() {
+        lines.raw('\n');
+    }
+
+    private LineBuffer time(LineBuffer into, long nanos) {
+        long micros = nanos / NANOS_PER_MICRO;
+        long second = Math.floorDiv(micros, 1_000_000L);
+        if (second != cachedSecond) {
+            cachedSecond = second;
+            cachedBeginning = UP_TO_SECOND.format(Instant.ofEpochSecond(second).atOffset(ZoneOffset.UTC));
+        }
+        return into.raw(cachedBeginning)
+                .digits(Math.floorMod(micros, 1_000_000L), 6)
+                .raw("Z\"");
+    }
+
+    /**
+     * To be called every so often: lines are held until then.
+     *
+     * @param piecemeal whether the file is to take them at once, and not gather more
+     */
+    void handOnIfMany(boolean piecemeal) throws IOException {
+        if (lines.size() >= TOGETHER_BYTES) {
+            handOn();
+            if (piecemeal) {
+                file.flush();
+            }
+        }
+    }
+
+    private void handOn() throws IOException {
+        finishLine();
+        file.write(lines.array(), 0, lines.size());
+        lines.truncate(0);
+        lines.shrinkTo(4 * TOGETHER_BYTES);
+    }
+
+    /** Brings all lines to the file. */
+    void flush() throws IOException {
+        if (lines.size() > 0) {
+            handOn();
+        }
+        file.flush();
+    }
+
+    /** What was not flushed may be given up. */
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,149 @@
+package io.metastore.server.audit;
+
+import com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the writer has to know of calls that are answered together, to make their lines. Who called and how a call ended are noted only where
+ * they differ from those of the call before, so most gets take their key and five bytes: an eighth of their line. That is what counts, as the
+ * memory in which notes wait is in no processor's cache.
+ *
+ * <p>A note is a byte for its kind, four for the length of the rest, and the rest. One thread at a time.
+ */
+final class AuditNotes {
+    /** Of the calls that follow: JSON from the user to the method. */
+    private static final char CALLER = 'c';
+    /** Of the calls that follow: their start by {@link System#nanoTime} and their revision in eight bytes each, and their code in one. */
+    private static final char OUTCOME = 'o';
+    /** A call of which there is one key to tell: the key as it is. */
+    private static final char KEY = 'k';
+    /** Any other call: JSON of what it is about. */
+    private static final char DETAIL = 'd';
+
+    private final int capacity;
+    private final LineBuffer notes;
+    private int count;
+
+    // What holds for the next call unless something else is noted. Without an origin nothing does.
+    private @Nullable Origin origin;
+    private String user = "";
+    private String method = "";
+    private long startNanos;
+    private long revision;
+    private int code;
+
+    /** @param capacity bytes that it keeps when it is cleared; it grows beyond them as it must */
+    AuditNotes(int capacity) {
+        this.capacity = capacity;
+        this.notes = new LineBuffer(capacity);
+    }
+
+    /** Notes a call that has ended, or nothing of it if that throws. Its request is not held. */
+    void add(AuditRecord record) {
+        int before = notes.size();
+        boolean whole = false;
+        try {
+            if (origin == null
+                    || record.startNanos != startNanos
+                    || record.revision != revision
+                    || record.code != code) {
+                noteOutcome(record);
+            }
+            if (record.origin != origin || !record.user.equals(user) || !record.method.equals(method)) {
+                noteCaller(record);
+            }
+            ByteString key = record.event == null ? RequestDetail.soleKey(record.request) : null;
+            if (key == null) {
+                noteDetail(record);
+            } else {
+                notes.counted(KEY, key);
+            }
+            count++;
+            whole = true;
+        } finally {
+            if (!whole) {
+                truncate(before);
+            }
+        }
+    }
+
+    private void noteOutcome(AuditRecord record) {
+        startNanos = record.startNanos;
+        revision = record.revision;
+        code = record.code;
+        int begun = notes.raw(OUTCOME).beginCounted();
+        notes.fixed64(startNanos).fixed64(revision).raw((char) code).endCounted(begun);
+    }
+
+    private void noteCaller(AuditRecord record) {
+        origin = record.origin;
+        user = record.user;
+        method = record.method;
+        int begun = notes.raw(CALLER).beginCounted();
+        notes.raw(record.origin.who(user)).raw(method).raw('"').endCounted(begun);
+    }
+
+    private void noteDetail(AuditRecord record) {
+        int begun = notes.raw(DETAIL).beginCounted();
+        if (record.event != null) {
+            notes.raw(",\"event\":\"").raw(record.event).raw('"');
+            if (record.event.equals("create") || record.event.equals("cancel")) {
+                notes.raw(",\"watch\":").number(record.watchId);
+            }
+        }
+        if (record.request != null) {
+            new RequestDetail(notes).write(record.request);
+        }
+        if (record.grantedLease != 0) {
+            notes.raw(",\"lease\":\"")
+                    .raw(Long.toHexString(record.grantedLease))
+                    .raw('"');
+        }
+        if (!record.reason.isEmpty()) {
+            notes.raw(",\"reason\":").text(record.reason);
+        }
+        notes.endCounted(begun);
+    }
+
+    /** Has a line made of each call whose notes were copied to that part of a buffer. */
+    static void read(LineBuffer copy, int from, int to, AuditLines lines) {
+        byte[] bytes = copy.array();
+        int next = from;
+        while (next < to) {
+            char kind = (char) bytes[next];
+            int length = copy.countAt(next + 1);
+            int rest = next + 1 + Integer.BYTES;
+            switch (kind) {
+                case KEY -> lines.ofKey(bytes, rest, length);
+                case DETAIL -> lines.ofDetail(bytes, rest, length);
+                case CALLER -> lines.caller(bytes, rest, length);
+                case OUTCOME ->
+                    lines.outcome(
+                            copy.fixed64At(rest), copy.fixed64At(rest + Long.BYTES), bytes[rest + 2 * Long.BYTES]);
+                default -> throw new IllegalStateException("no note begins with " + (int) kind);
+            }
+            next = rest + length;
+        }
+    }
+
+    /** How many calls there are. */
+    int count() {
+        return count;
+    }
+
+    /** Not to be changed. */
+    LineBuffer bytes() {
+        return notes;
+    }
+
+    void clear() {
+        count = 0;
+        truncate(0);
+        notes.shrinkTo(capacity);
+    }
+
+    private void truncate(int size) {
+        origin = null;
+        notes.truncate(size);
+    }
+}

@@ -1,6 +1,5 @@
 package io.metastore.server.metrics;
 
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,36 +7,33 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class CallCounters {
-    private final LongAdder started = new LongAdder();
-    private final LongAdder received = new LongAdder();
-    private final LongAdder sent = new LongAdder();
-    private final LongAdder[] handled;
-    private final LongAdder receivedBytes;
-    private final LongAdder sentBytes;
+    private static final int STARTED = 0;
+    private static final int RECEIVED = 1;
+    private static final int RECEIVED_BYTES = 2;
+    private static final int SENT = 3;
+    private static final int SENT_BYTES = 4;
+    /** And one more for each further code. */
+    private static final int HANDLED = 5;
+
+    private final Counts counts = new Counts(HANDLED + StatusCodes.COUNT);
     private final @Nullable Histogram times;
 
     /**
      * @param times null if calls are not timed
      */
-    CallCounters(int codes, LongAdder receivedBytes, LongAdder sentBytes, @Nullable Histogram times) {
+    CallCounters(@Nullable Histogram times) {
         this.times = times;
-        this.receivedBytes = receivedBytes;
-        this.sentBytes = sentBytes;
-        handled = new LongAdder[codes];
-        for (int i = 0; i < codes; i++) {
-            handled[i] = new LongAdder();
-        }
     }
 
     /** Returns what is to be told when the call has ended. */
     public long started() {
-        started.increment();
+        counts.add(STARTED, 1);
         return times == null ? 0 : System.nanoTime();
     }
 
     public void received(long bytes) {
-        received.increment();
-        receivedBytes.add(bytes);
+        counts.add(RECEIVED, 1);
+        counts.add(RECEIVED_BYTES, bytes);
     }
 
     public void sent(long bytes) {
@@ -46,8 +42,8 @@ public final class CallCounters {
 
     /** Several messages, of so many bytes together. */
     public void sent(int messages, long bytes) {
-        sent.add(messages);
-        sentBytes.add(bytes);
+        counts.add(SENT, messages);
+        counts.add(SENT_BYTES, bytes);
     }
 
     /**
@@ -56,25 +52,33 @@ public final class CallCounters {
      * @param start what {@link #started} said
      */
     public void handled(int code, long start) {
-        handled[code].increment();
+        counts.add(HANDLED + code, 1);
         if (times != null) {
             times.accept(System.nanoTime() - start);
         }
     }
 
     long startedCount() {
-        return started.sum();
+        return counts.sum(STARTED);
     }
 
     long receivedCount() {
-        return received.sum();
+        return counts.sum(RECEIVED);
+    }
+
+    long receivedBytes() {
+        return counts.sum(RECEIVED_BYTES);
     }
 
     long sentCount() {
-        return sent.sum();
+        return counts.sum(SENT);
+    }
+
+    long sentBytes() {
+        return counts.sum(SENT_BYTES);
     }
 
     long handledCount(int code) {
-        return handled[code].sum();
+        return counts.sum(HANDLED + code);
     }
 }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +18,6 @@ public final class CallMetrics {
             List.of(0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0), Buckets.NANOS_PER_SECOND);
 
     private final Metrics metrics;
-    private final LongAdder receivedBytes = new LongAdder();
-    private final LongAdder sentBytes = new LongAdder();
     private final Map<String, CallCounters> methods = new ConcurrentHashMap<>();
 
     private final ClientVersions clients;
@@ -40,11 +38,15 @@ public final class CallMetrics {
         metrics.counter(
                 "etcd_network_client_grpc_received_bytes_total",
                 "The total number of bytes received from grpc clients.",
-                receivedBytes::sum);
+                () -> ofAllMethods(CallCounters::receivedBytes));
         metrics.counter(
                 "etcd_network_client_grpc_sent_bytes_total",
                 "The total number of bytes sent to grpc clients.",
-                sentBytes::sum);
+                () -> ofAllMethods(CallCounters::sentBytes));
+    }
+
+    private long ofAllMethods(ToLongFunction<CallCounters> count) {
+        return methods.values().stream().mapToLong(count).sum();
     }
 
     /** Calls by the version of their client. */
@@ -70,8 +72,7 @@ public final class CallMetrics {
             "grpc_method",
             method
         };
-        CallCounters calls =
-                new CallCounters(StatusCodes.COUNT, receivedBytes, sentBytes, times == null ? null : times.of(labels));
+        CallCounters calls = new CallCounters(times == null ? null : times.of(labels));
         metrics.counter(
                 "grpc_server_started_total",
                 "Total number of RPCs started on the server.",

@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Calls by the version that their client says it is of (etcd: v3rpc/interceptor.go). Clients say it in every call, and mostly the
@@ -20,11 +19,13 @@ public final class ClientVersions {
 
     /** The calls of one version. */
     public static final class Calls {
-        private final LongAdder unary = new LongAdder();
-        private final LongAdder stream = new LongAdder();
+        private static final int UNARY = 0;
+        private static final int STREAM = 1;
+
+        private final Counts byType = new Counts(2);
 
         public void count(boolean isStream) {
-            (isStream ? stream : unary).increment();
+            byType.add(isStream ? STREAM : UNARY, 1);
         }
     }
 
@@ -73,14 +74,14 @@ public final class ClientVersions {
     private Map<Tags, Number> counts() {
         Map<Tags, Number> counts = new HashMap<>();
         versions.forEach((version, calls) -> {
-            put(counts, version, "unary", calls.unary);
-            put(counts, version, "stream", calls.stream);
+            put(counts, version, "unary", calls.byType.sum(Calls.UNARY));
+            put(counts, version, "stream", calls.byType.sum(Calls.STREAM));
         });
         return counts;
     }
 
-    private static void put(Map<Tags, Number> counts, String version, String type, LongAdder calls) {
-        if (calls.sum() > 0) {
+    private static void put(Map<Tags, Number> counts, String version, String type, long calls) {
+        if (calls > 0) {
             counts.put(Tags.of("client_api_version", version, "type", type), calls);
         }
     }

@@ -1,0 +1,41 @@
+package io.metastore.server.metrics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.concurrent.Phaser;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(60)
+class CountsTest {
+    private static final int THREADS = 4;
+    private static final int EACH = 500_000;
+
+    /** With ids that are so far apart: threads have places of their own, or all the same. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, Counts.PLACES})
+    void nothingIsLostOfWhatThreadsAddAtTheSameTime(int apart) throws InterruptedException {
+        Counts counts = new Counts(3);
+        Phaser together = new Phaser(THREADS);
+        Runnable adding = () -> {
+            together.arriveAndAwaitAdvance();
+            for (int i = 0; i < EACH; i++) {
+                counts.add(0, 1);
+                counts.add(2, 5);
+            }
+        };
+        List<Thread> threads = Stream.generate(() -> new Thread(adding))
+                .filter(thread -> thread.getId() % apart == 0)
+                .limit(THREADS)
+                .toList();
+        threads.forEach(Thread::start);
+        for (Thread thread : threads) {
+            thread.join();
+        }
+        assertThat(List.of(counts.sum(0), counts.sum(1), counts.sum(2)))
+                .containsExactly((long) THREADS * EACH, 0L, 5L * THREADS * EACH);
+    }
+}

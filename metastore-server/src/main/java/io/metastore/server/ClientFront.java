@@ -118,7 +118,8 @@ final class ClientFront {
                         config,
                         replica,
                         gate,
-                        new Services.Pools(commons.readers(), commons.urgentReaders(), commons.admin()),
+                        new Services.Pools(
+                                commons.readers(), commons.urgentReaders(), commons.admin(), commons.defrag()),
                         headers,
                         duties.space(),
                         duties.leases(),

@@ -51,6 +51,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     private final ReadGate gate;
     private final Executor readers;
     private final Executor admin;
+    private final Executor defrag;
     private final Headers headers;
     private final Access access;
     private final long quotaBytes;
@@ -73,6 +74,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         this.gate = gate;
         this.readers = pools.readers();
         this.admin = pools.admin();
+        this.defrag = pools.defrag();
         this.headers = headers;
         this.access = access;
         this.quotaBytes = replica.quota().bytes();
@@ -189,7 +191,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
     @Override
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> client) {
-        onAdmin(client, () -> {
+        runOn(defrag, client, () -> {
             state.defragment();
             client.onNext(DefragmentResponse.getDefaultInstance());
             client.onCompleted();
@@ -198,7 +200,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
     @Override
     public void hash(HashRequest request, StreamObserver<HashResponse> client) {
-        onAdmin(client, () -> {
+        runOn(admin, client, () -> {
             client.onNext(HashResponse.newBuilder()
                     .setHeader(headers.at(state.store().currentRevision()))
                     .setHash(state.hash())
@@ -209,7 +211,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
     @Override
     public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> client) {
-        onAdmin(client, () -> {
+        runOn(admin, client, () -> {
             KvHash hash = state.hashKv(request.getRevision());
             client.onNext(HashKVResponse.newBuilder()
                     .setHeader(headers.at(state.store().currentRevision()))
@@ -244,9 +246,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         downgrades.answer(request).whenComplete((response, failure) -> UnaryAnswer.send(client, response, failure));
     }
 
-    private void onAdmin(StreamObserver<?> client, Runnable work) {
+    private static void runOn(Executor pool, StreamObserver<?> client, Runnable work) {
         try {
-            admin.execute(() -> {
+            pool.execute(() -> {
                 try {
                     work.run();
                 } catch (RuntimeException failure) {

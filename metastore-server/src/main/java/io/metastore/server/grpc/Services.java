@@ -39,9 +39,10 @@ public final class Services {
      *
      * @param readers runs reads that may touch the disk, and helps with snapshots
      * @param urgentReaders runs reads that must not wait behind large ones
-     * @param admin runs what takes long: hashes, defragmentation
+     * @param admin runs what takes long: hashes, snapshots
+     * @param defrag runs defragmentations, behind which nothing else is to wait
      */
-    public record Pools(Executor readers, Executor urgentReaders, Executor admin) {}
+    public record Pools(Executor readers, Executor urgentReaders, Executor admin, Executor defrag) {}
 
     /**
      * Who is told of calls.

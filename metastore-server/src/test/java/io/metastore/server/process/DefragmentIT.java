@@ -1,0 +1,69 @@
+package io.metastore.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.metastore.api.rpc.DefragmentRequest;
+import io.metastore.api.rpc.HashKVRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.SnapshotRequest;
+import io.metastore.server.process.failpoints.Failpoint;
+import io.metastore.server.process.failpoints.Trap;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A defragmentation that takes as long as the test likes: its thread stands where it would rewrite the files. */
+@Timeout(value = 3, unit = TimeUnit.MINUTES)
+class DefragmentIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @Test
+    void putsHashesAndSnapshotsAreServedMeanwhile(@TempDir Path directory) throws Exception {
+        Trap trap = new Trap(directory.resolve("trap"));
+        trap.arm(Failpoint.FILES_TO_BE_DEFRAGMENTED);
+        Program server = Binaries.metastore()
+                .withJavaOption(Failpoint.javaOption(directory))
+                .withJavaOption(trap.option());
+        try (ProcessMember member = new ProcessMember(server, directory.resolve("data")).start()) {
+            ManagedChannel channel = member.channel();
+            try {
+                Future<?> defragmented =
+                        MaintenanceGrpc.newFutureStub(channel).defragment(DefragmentRequest.getDefaultInstance());
+                Eventually.await(PATIENCE, () -> "it has begun", trap::isReached);
+
+                assertServes(channel);
+
+                assertThat(defragmented).isNotDone();
+                trap.disarm();
+                assertThat(defragmented).succeedsWithin(PATIENCE);
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    private static void assertServes(ManagedChannel channel) {
+        long revision = KVGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(PATIENCE)
+                .put(PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .build())
+                .getHeader()
+                .getRevision();
+        MaintenanceGrpc.MaintenanceBlockingStub maintenance =
+                MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE);
+        assertThat(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHashRevision())
+                .isEqualTo(revision);
+        assertThat(maintenance.snapshot(SnapshotRequest.getDefaultInstance()))
+                .toIterable()
+                .isNotEmpty();
+    }
+}

@@ -1,5 +1,7 @@
 package io.metastore.server.tls;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -40,8 +42,13 @@ public record AllowedNames(List<String> hosts, List<String> commonNames) {
 
     /** Whether the certificate is for this host name or address; its common name does not count (Go: VerifyHostname). */
     static boolean isFor(X509Certificate certificate, String name) {
-        return alternatives(certificate, DNS_NAME).stream().anyMatch(pattern -> matches(pattern, name))
-                || alternatives(certificate, IP_ADDRESS).contains(name);
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(name);
+        if (address == null) {
+            return alternatives(certificate, DNS_NAME).stream().anyMatch(pattern -> matches(pattern, name));
+        }
+        return alternatives(certificate, IP_ADDRESS).stream()
+                .map(NetUtil::createInetAddressFromIpAddressString)
+                .anyMatch(address::equals);
     }
 
     /** The host names or addresses that the certificate is for. */

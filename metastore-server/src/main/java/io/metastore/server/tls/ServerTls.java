@@ -22,6 +22,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The listening side of TLS, for clients or for other members. The files are looked at for each connection: what changed,
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class ServerTls {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
     private static final long HANDSHAKE_SECONDS = 10;
     /** What HTTP/2 (RFC 7540, 9.2.2) and etcd's clients do not need is left out: the library's own list is good. */
     private static final ApplicationProtocolConfig PROTOCOLS = new ApplicationProtocolConfig(
@@ -60,6 +63,12 @@ public final class ServerTls {
     public static ServerTls load(TlsConfig config, Executor lookups) throws IOException {
         CertificateFiles shown = certificateOf(config);
         SecretFiles.warnIfShared(shown.key());
+        if (!config.requiresClientCertificate()
+                && (config.crl() != null || !config.allowed().equals(AllowedNames.ANY))) {
+            LOG.warn(
+                    "allowed names and revocations keep nobody out: without a trusted CA no certificate is asked for cert-file={}",
+                    shown.certificate());
+        }
         ServerTls tls = new ServerTls(config, shown, lookups);
         tls.clients.readRevoked();
         return tls;

@@ -374,20 +374,36 @@ class ClientTlsTest {
     @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
     void aKeyThatOthersMayReadIsWarnedOfAndUsed(String mode, int warnings) throws Exception {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
-        Logger logger = (Logger) LoggerFactory.getLogger(SecretFiles.class);
+        assertThat(toldAtStart(SecretFiles.class, Map.of()))
+                .filteredOn(line -> line.endsWith("file=%s mode=%s".formatted(key, mode)))
+                .hasSize(warnings);
+        assertThat(put(ca, null)).isEqualTo(Status.Code.OK);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1", "true, 0"})
+    void allowedNamesAreWarnedOfWhereNobodyIsAskedForACertificate(boolean asked, int warnings) throws Exception {
+        Map<Flag, String> options = Map.of(
+                Flag.CLIENT_CERT_ALLOWED_CN,
+                "alice",
+                Flag.TRUSTED_CA_FILE,
+                asked ? ca.certificate().toString() : "");
+        assertThat(toldAtStart(ServerTls.class, options))
+                .filteredOn(line -> line.contains("keep nobody out") && line.endsWith(certificate.toString()))
+                .hasSize(warnings);
+    }
+
+    private List<String> toldAtStart(Class<?> by, Map<Flag, String> options) throws Exception {
+        Logger logger = (Logger) LoggerFactory.getLogger(by);
         ListAppender<ILoggingEvent> told = new ListAppender<>();
         told.start();
         logger.addAppender(told);
         try {
-            start(Map.of());
+            start(options);
         } finally {
             logger.detachAppender(told);
         }
-
-        assertThat(told.list)
-                .filteredOn(line -> line.getFormattedMessage().endsWith("file=%s mode=%s".formatted(key, mode)))
-                .hasSize(warnings);
-        assertThat(put(ca, null)).isEqualTo(Status.Code.OK);
+        return told.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     @Test

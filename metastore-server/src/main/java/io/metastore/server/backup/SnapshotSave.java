@@ -16,6 +16,7 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.server.config.HostPort;
+import io.metastore.server.data.DataDirectory;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.File;
@@ -40,6 +41,8 @@ import java.util.concurrent.TimeUnit;
 final class SnapshotSave {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final long LOGIN_SECONDS = 20;
+    /** A member that has sent nothing for so long is pinged, and given up 20 s later: a machine that is gone closes no connection. */
+    private static final long SILENT_SECONDS = 30;
 
     private final Source source;
     private final Progress progress;
@@ -63,7 +66,7 @@ final class SnapshotSave {
      * Does it, in the place of a file that is there.
      *
      * @return the version whose storage the database has; empty of an etcd before 3.6
-     * @throws IOException if it cannot be had whole; nothing is left behind then
+     * @throws IOException if it cannot be had whole; nothing is left behind then. Or if its directory cannot be synced
      */
     String to(Path file) throws IOException {
         Path part = file.resolveSibling(file.getFileName() + ".part");
@@ -73,6 +76,7 @@ final class SnapshotSave {
             String version = fetch(MaintenanceGrpc.newBlockingStub(asUser(channel)), part);
             SnapshotChecksum.check(part, progress);
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            syncName(file);
             return version;
         } catch (StatusRuntimeException refusal) {
             throw new IOException(reasonOf(refusal.getStatus()), refusal);
@@ -80,6 +84,17 @@ final class SnapshotSave {
             progress.end();
             channel.shutdownNow();
             Files.deleteIfExists(part);
+        }
+    }
+
+    private static void syncName(Path file) throws IOException {
+        Path directory = file.toAbsolutePath().resolveSibling(".");
+        try {
+            if (Files.isReadable(directory)) { // one that may only be written to cannot be opened
+                DataDirectory.force(directory);
+            }
+        } catch (IOException failure) {
+            throw new IOException("%s is whole, but may not outlast a power cut: %s".formatted(file, failure), failure);
         }
     }
 
@@ -123,8 +138,9 @@ final class SnapshotSave {
             throw new IOException("no client URL: " + source.endpoint(), malformed);
         }
         HostPort address = HostPort.of(url).orElseThrow(() -> new IOException("no client URL: " + source.endpoint()));
-        NettyChannelBuilder channel =
-                NettyChannelBuilder.forAddress(address.host(), address.port()).disableRetry();
+        NettyChannelBuilder channel = NettyChannelBuilder.forAddress(address.host(), address.port())
+                .disableRetry()
+                .keepAliveTime(SILENT_SECONDS, TimeUnit.SECONDS);
         return "https".equals(url.getScheme())
                 ? channel.useTransportSecurity().sslContext(tls()).build()
                 : channel.usePlaintext().build();

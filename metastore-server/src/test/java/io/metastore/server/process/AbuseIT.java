@@ -3,7 +3,6 @@ package io.metastore.server.process;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import com.sun.management.UnixOperatingSystemMXBean;
@@ -13,6 +12,8 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.Status.Code;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.AuthEnableRequest;
@@ -32,6 +33,8 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.auth.TokenOptions;
 import io.metastore.server.tls.TestCa;
 import io.metastore.server.tls.TestCa.Issued;
 import java.io.IOException;
@@ -43,10 +46,13 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -108,7 +114,7 @@ class AbuseIT {
         Program program = Binaries.metastore()
                 .withEnvironment("METASTORE_HEAP", "1g")
                 .withFlags("--cert-file=" + server.certificate(), "--key-file=" + privateKey)
-                .withFlags("--auth-token=jwt,sign-method=ES256,priv-key=" + privateKey);
+                .withFlags("--auth-token=" + tokenOptions());
         cluster = new ProcessCluster(program, directory, 3);
         cluster.members().forEach(ProcessMember::securedToo);
         cluster.start();
@@ -185,12 +191,20 @@ class AbuseIT {
             for (String json : List.of("{\"key\":", "{\"key\":\"*\"}", "[".repeat(100_000))) {
                 open(times / 3, range(json));
             }
-            for (Socket socket : sockets) {
-                assertThat(socket.getInputStream().readNBytes(12))
-                        .asString(US_ASCII)
-                        .endsWith("400");
-            }
+            assertAllAreAnswered("400");
         });
+        meanwhile(300, "requests with unknown fields", times -> {
+            open(times, range("{\"key\":\"YQ==\"" + ",\"unknown\":[{}]".repeat(1_000) + "}"));
+            assertAllAreAnswered("200");
+        });
+    }
+
+    private void assertAllAreAnswered(String status) throws IOException {
+        for (Socket socket : sockets) {
+            assertThat(socket.getInputStream().readNBytes(12))
+                    .asString(US_ASCII)
+                    .endsWith(status);
+        }
     }
 
     private void frames() throws Exception {
@@ -215,16 +229,19 @@ class AbuseIT {
     }
 
     private void requests() throws Exception {
-        meanwhile(50, "requests that grow to 16 MiB when unpacked", times -> calls(times, this::bomb));
-        meanwhile(200, "values of 1.5 MB", times -> calls(times, this::largePut));
+        meanwhile(
+                50,
+                "requests that grow to 16 MiB when unpacked",
+                times -> calls(times, Code.RESOURCE_EXHAUSTED, this::bomb));
+        meanwhile(200, "values of 1.5 MB", times -> calls(times, Code.OK, this::largePut));
         meanwhile(200, "transactions of 128 ranges", times -> {
             fill();
-            calls(times, this::ranges);
+            calls(times, Code.OK, this::ranges);
         });
         meanwhile(50_000, "watches of the key that the other client puts", this::watch);
         meanwhile(200, "MB for a watcher that never reads", times -> {
             watchWithoutReading("unread");
-            calls(times, () -> kv().put(put("unread", 1_000_000)));
+            calls(times, Code.OK, () -> kv().put(put("unread", 1_000_000)));
         });
     }
 
@@ -247,15 +264,36 @@ class AbuseIT {
             for (int i = 0; i < times; i++) {
                 logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
             }
-            Futures.successfulAsList(logins).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            // Who finds too many others waiting is not compared.
+            assertThat(codesOf(logins))
+                    .contains(Code.INVALID_ARGUMENT)
+                    .isSubsetOf(Code.INVALID_ARGUMENT, Code.RESOURCE_EXHAUSTED);
         });
-        Metadata forged = new Metadata();
-        forged.put(TOKEN, credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20)));
-        meanwhile(
-                10_000,
-                "forged tokens",
-                times -> calls(times, () -> kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forged))
-                        .put(put("forged", 1))));
+        String forged = credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20));
+        meanwhile(10_000, "forged tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(forged)));
+
+        String fresh = tokenOfRoot(Instant.now());
+        calls(1, Code.OK, () -> putWith(fresh));
+        String expired = tokenOfRoot(Instant.now().minus(Duration.ofHours(1)));
+        meanwhile(10_000, "expired tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(expired)));
+    }
+
+    private String tokenOptions() {
+        return "jwt,sign-method=ES256,priv-key=" + privateKey;
+    }
+
+    /** As a member would have issued it then, of an auth revision that is not behind the members'. */
+    private String tokenOfRoot(Instant issued) throws TokenOptions.InvalidOptionsException {
+        return new TokenOptions(Duration::parse)
+                .tokens(new AuthConfig(tokenOptions(), Duration.ZERO, 0), System::nanoTime, InstantSource.fixed(issued))
+                .issue("root", Integer.MAX_VALUE);
+    }
+
+    private ListenableFuture<?> putWith(String token) {
+        Metadata shown = new Metadata();
+        shown.put(TOKEN, token);
+        return kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(shown))
+                .put(put("by-token", 1));
     }
 
     private static AuthenticateRequest login(String password) {
@@ -444,17 +482,26 @@ class AbuseIT {
 
     // ---- calls
 
-    /** What comes of them is not asked. */
-    private void calls(int number, Supplier<ListenableFuture<?>> call) throws Exception {
-        List<ListenableFuture<?>> inFlight = new ArrayList<>();
-        for (int i = 0; i < number; i++) {
-            inFlight.add(call.get());
-            if (inFlight.size() == IN_FLIGHT) {
-                Futures.successfulAsList(inFlight).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-                inFlight.clear();
+    private void calls(int number, Code expected, Supplier<ListenableFuture<?>> call) throws Exception {
+        for (int left = number; left > 0; left -= IN_FLIGHT) {
+            assertThat(codesOf(Stream.generate(call)
+                            .limit(Math.min(left, IN_FLIGHT))
+                            .toList()))
+                    .containsOnly(expected);
+        }
+    }
+
+    private static List<Code> codesOf(List<? extends ListenableFuture<?>> calls) throws Exception {
+        List<Code> codes = new ArrayList<>();
+        for (ListenableFuture<?> call : calls) {
+            try {
+                call.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                codes.add(Code.OK);
+            } catch (ExecutionException refused) {
+                codes.add(Status.fromThrowable(refused).getCode());
             }
         }
-        Futures.successfulAsList(inFlight).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        return codes;
     }
 
     private KVGrpc.KVFutureStub kv() {

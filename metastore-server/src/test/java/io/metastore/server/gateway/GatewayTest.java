@@ -1,5 +1,7 @@
 package io.metastore.server.gateway;
 
+import static io.metastore.server.http.RawWebSocket.readFrame;
+import static io.metastore.server.http.RawWebSocket.sendFrame;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,6 +11,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.http.RawHttp;
 import io.metastore.server.http.RawHttp.Answer;
+import io.metastore.server.http.RawWebSocket;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import java.io.ByteArrayOutputStream;
@@ -306,7 +309,7 @@ class GatewayTest {
 
     private String rangeByWebSocket(String headers) throws IOException {
         try (RawHttp http = connect()) {
-            upgrade(http, "/v3/kv/range", headers);
+            RawWebSocket.upgrade(http, "/v3/kv/range", headers);
             sendFrame(http, "{\"key\":\"YQ==\"}");
             return readFrame(http);
         }
@@ -358,17 +361,7 @@ class GatewayTest {
     }
 
     private static Answer upgrade(RawHttp http) throws IOException {
-        return upgrade(http, "/v3/watch", "Sec-WebSocket-Protocol: Bearer, token");
-    }
-
-    private static Answer upgrade(RawHttp http, String path, String headers) throws IOException {
-        http.sendRaw(("GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-                        + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-                        + headers + "\r\n\r\n")
-                .getBytes(ISO_8859_1));
-        Answer upgrade = http.readHead("GET");
-        assertThat(upgrade.status()).isEqualTo(101);
-        return upgrade;
+        return RawWebSocket.upgrade(http, "/v3/watch", "Sec-WebSocket-Protocol: Bearer, token");
     }
 
     /** Browsers tell their programs of a connection that broke where the close of theirs is not answered. */
@@ -401,28 +394,6 @@ class GatewayTest {
             }
             assertThat(http.post("/v3/kv/range", "{\"key\":\"YQ==\"}").status()).isEqualTo(200);
         }
-    }
-
-    private static void sendFrame(RawHttp http, String text) throws IOException {
-        byte[] bytes = text.getBytes(UTF_8);
-        byte[] frame = new byte[bytes.length + 6];
-        frame[0] = (byte) 0x81;
-        frame[1] = (byte) (0x80 | bytes.length); // short, and masked with zeros
-        System.arraycopy(bytes, 0, frame, 6, bytes.length);
-        http.sendRaw(frame);
-    }
-
-    private static String readFrame(RawHttp http) throws IOException {
-        assertThat(http.readRaw()).isEqualTo(0x81);
-        int length = http.readRaw();
-        if (length == 126) {
-            length = http.readRaw() << 8 | http.readRaw();
-        }
-        byte[] text = new byte[length];
-        for (int i = 0; i < length; i++) {
-            text[i] = (byte) http.readRaw();
-        }
-        return new String(text, UTF_8);
     }
 
     @Test

@@ -1,10 +1,13 @@
 package io.metastore.server.compat.gateway;
 
+import static io.metastore.server.http.RawWebSocket.readFrame;
+import static io.metastore.server.http.RawWebSocket.sendFrame;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.compat.gateway.JsonRequests.Request;
 import io.metastore.server.http.RawHttp;
+import io.metastore.server.http.RawWebSocket;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
 import java.io.IOException;
@@ -14,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -21,11 +25,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Watches and tokens over HTTP, at a real etcd and at us. {@code DifferentialIT} asks all else, at random. */
+/** Streams, origins and tokens over HTTP, at a real etcd and at us. {@code DifferentialIT} asks all else, at random. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class GatewayIT {
     private static final int ROUNDS = 25;
+    private static final String[] FLAGS = {"--bcrypt-cost=4", "--cors=http://a:8080,http://b:8080"};
 
     private final long seed = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
     private final Random random = new Random(seed);
@@ -40,8 +45,8 @@ class GatewayIT {
     @BeforeEach
     void start() throws Exception {
         System.out.println("GatewayIT seed " + seed);
-        etcd = new ProcessMember(Binaries.etcd().withFlags("--bcrypt-cost=4"), directory.resolve("etcd")).start();
-        ours = new ProcessMember(Binaries.metastore().withFlags("--bcrypt-cost=4"), directory.resolve("ours")).start();
+        etcd = new ProcessMember(Binaries.etcd().withFlags(FLAGS), directory.resolve("etcd")).start();
+        ours = new ProcessMember(Binaries.metastore().withFlags(FLAGS), directory.resolve("ours")).start();
         gateways = new GatewayPair(etcd.endpoint(), ours.endpoint());
     }
 
@@ -107,6 +112,53 @@ class GatewayIT {
             if (line.contains("\"value\":\"" + value + "\"")) {
                 return events;
             }
+        }
+    }
+
+    @Test
+    void webSocketsCarryTheSameFrames() throws Exception {
+        assertThat(watchByWebSocket(ours)).isEqualTo(watchByWebSocket(etcd));
+    }
+
+    private static List<String> watchByWebSocket(ProcessMember member) throws IOException {
+        try (RawHttp socket = new RawHttp(member.endpoint());
+                RawHttp writer = new RawHttp(member.endpoint())) {
+            RawWebSocket.upgrade(socket, "/v3/watch", "Origin: http://a:8080");
+            sendFrame(socket, "{\"create_request\":{\"key\":\"YQ==\"}}");
+            String created = readFrame(socket);
+            writer.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
+            String event = readFrame(socket);
+            sendFrame(socket, "{\"cancel_request\":{}}");
+            return Stream.of(created, event, readFrame(socket))
+                    .map(JsonAnswers::comparable)
+                    .toList();
+        }
+    }
+
+    @Test
+    void observersAreToldTheSameOfALeader() throws Exception {
+        assertThat(observe(ours)).isEqualTo(observe(etcd));
+    }
+
+    private static List<String> observe(ProcessMember member) throws IOException {
+        try (RawHttp observer = new RawHttp(member.endpoint());
+                RawHttp candidate = new RawHttp(member.endpoint())) {
+            candidate.post("/v3/lease/grant", "{\"ID\":7,\"TTL\":600}");
+            candidate.post("/v3/election/campaign", "{\"name\":\"ZQ==\",\"lease\":7,\"value\":\"YQ==\"}");
+            observer.send("POST", "/v3/election/observe", Map.of(), "{\"name\":\"ZQ==\"}".getBytes(UTF_8));
+            String head = JsonAnswers.comparable(observer.readHead("POST"));
+            String elected = JsonAnswers.comparable(observer.readLine());
+            candidate.post("/v3/election/campaign", "{\"name\":\"ZQ==\",\"lease\":7,\"value\":\"Yg==\"}");
+            return List.of(head, elected, JsonAnswers.comparable(observer.readLine()));
+        }
+    }
+
+    @Test
+    void theSameOriginsAreAllowed() throws Exception {
+        byte[] range = "{\"key\":\"YQ==\"}".getBytes(UTF_8);
+        for (String origin : List.of("http://a:8080", "http://b:8080", "http://c:8080", "https://a:8080", "*")) {
+            gateways.compare(new Request("OPTIONS", "/v3/kv/range", Map.of("Origin", origin), new byte[0]));
+            gateways.compare(new Request("POST", "/v3/kv/range", Map.of("Origin", origin), range));
         }
     }
 

@@ -1,0 +1,45 @@
+package io.metastore.server.http;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.server.http.RawHttp.Answer;
+import java.io.IOException;
+
+/** As much of a WebSocket's client as tests need, on a {@link RawHttp}: texts of one frame, of which those that it sends have 125 bytes at most. */
+public final class RawWebSocket {
+    private RawWebSocket() {}
+
+    public static Answer upgrade(RawHttp http, String path, String headers) throws IOException {
+        http.sendRaw(("GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                        + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+                        + headers + "\r\n\r\n")
+                .getBytes(ISO_8859_1));
+        Answer upgrade = http.readHead("GET");
+        assertThat(upgrade.status()).isEqualTo(101);
+        return upgrade;
+    }
+
+    public static void sendFrame(RawHttp http, String text) throws IOException {
+        byte[] bytes = text.getBytes(UTF_8);
+        byte[] frame = new byte[bytes.length + 6];
+        frame[0] = (byte) 0x81;
+        frame[1] = (byte) (0x80 | bytes.length); // short, and masked with zeros
+        System.arraycopy(bytes, 0, frame, 6, bytes.length);
+        http.sendRaw(frame);
+    }
+
+    public static String readFrame(RawHttp http) throws IOException {
+        assertThat(http.readRaw()).isEqualTo(0x81);
+        int length = http.readRaw();
+        if (length == 126) {
+            length = http.readRaw() << 8 | http.readRaw();
+        }
+        byte[] text = new byte[length];
+        for (int i = 0; i < length; i++) {
+            text[i] = (byte) http.readRaw();
+        }
+        return new String(text, UTF_8);
+    }
+}

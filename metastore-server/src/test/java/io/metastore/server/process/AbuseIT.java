@@ -264,10 +264,8 @@ class AbuseIT {
             for (int i = 0; i < times; i++) {
                 logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
             }
-            // Who finds too many others waiting is not compared.
-            assertThat(codesOf(logins))
-                    .contains(Code.INVALID_ARGUMENT)
-                    .isSubsetOf(Code.INVALID_ARGUMENT, Code.RESOURCE_EXHAUSTED);
+            // Who finds too many others waiting is told "too many requests", which etcd sends as UNKNOWN.
+            assertThat(codesOf(logins)).contains(Code.INVALID_ARGUMENT).isSubsetOf(Code.INVALID_ARGUMENT, Code.UNKNOWN);
         });
         String forged = credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20));
         meanwhile(10_000, "forged tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(forged)));

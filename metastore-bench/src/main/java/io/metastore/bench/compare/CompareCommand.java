@@ -47,6 +47,7 @@ public final class CompareCommand implements Callable<Integer> {
             new DuelRows(Pairing.OURS_AND_AUDIT, 1, 100_000, 256, WindowSpec.putAndGet("audit", Goal.atLeast(0.97))),
             new DuelRows(
                     Pairing.OURS_AND_METRICS, 1, 100_000, 256, WindowSpec.putAndGet("metrics", Goal.atLeast(0.97))),
+            new DuelRows(Pairing.OURS_AND_OURS, 1, 100_000, 256, WindowSpec.putAndGet("control", null)),
             new DuelRows(Pairing.OVER_TLS, 1, 100_000, 256, WindowSpec.putAndGet("tls", Goal.atLeast(2))));
 
     @Override

@@ -24,6 +24,13 @@ enum Pairing {
                     new Side.Plain("ours", ours(arena).over(certificate)));
         }
     },
+    /** Ours twice: how far the ratio is from 1 is the error of the method. */
+    OURS_AND_OURS {
+        @Override
+        List<Side> sides(Arena arena) {
+            return List.of(new Side.Plain("ours", ours(arena)), new Side.Plain("ours again", ours(arena)));
+        }
+    },
     /** Ours, then ours with auth on. */
     OURS_AND_AUTH {
         @Override

@@ -63,6 +63,7 @@ class CompareCommandTest {
                         "three-get-all-1000",
                         "gateway-put",
                         "metrics-put-256",
+                        "control-get-256",
                         "defrag-5g");
     }
 

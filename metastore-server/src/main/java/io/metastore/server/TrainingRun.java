@@ -166,6 +166,8 @@ final class TrainingRun {
             peerUrls.put(size + "-" + (peerUrls.size() + 1), url);
         }
         String all = peerUrls.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
+        // Calls are served with an audit log and without: the JVM takes a way that it has not seen here for a rare one.
+        String auditLog = size == 1 ? directory.resolve("audit.log").toString() : "";
         List<Callable<MetaStoreServer>> members = new ArrayList<>();
         peerUrls.forEach((name, url) -> members.add(() -> MetaStoreServer.builder()
                 .name(name)
@@ -174,6 +176,7 @@ final class TrainingRun {
                 .option(Flag.INITIAL_ADVERTISE_PEER_URLS, url)
                 .option(Flag.INITIAL_CLUSTER, all)
                 .option(Flag.PEER_AUTO_TLS, Boolean.toString(scheme.equals("https")))
+                .option(Flag.AUDIT_LOG, auditLog)
                 .build()
                 .start()));
         return members;

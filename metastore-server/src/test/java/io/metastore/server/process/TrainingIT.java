@@ -49,7 +49,8 @@ class TrainingIT {
         assertThat(classesFromFile(home, "trained"))
                 .hasSizeGreaterThan(500)
                 // What a process needs before its member starts is learnt too.
-                .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "));
+                .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "))
+                .anyMatch(line -> line.contains(" io.metastore.server.audit.AuditPages "));
         assertThat(classesFromFile(home, "watched", Failpoint.javaOption(directory)))
                 .as("with an agent")
                 .hasSizeGreaterThan(500);
@@ -72,6 +73,7 @@ class TrainingIT {
     private List<String> classesFromFile(Path home, String name, String... options) throws IOException {
         Path classes = directory.resolve(name + ".classes");
         Program program = Program.of("metastore", home.resolve("bin/etcd"))
+                .withFlags("--audit-log=" + directory.resolve(name + ".audit"))
                 .withEnvironment("METASTORE_JAVA_OPTS", "-Xlog:class+load:file=" + classes)
                 .withJavaOption(String.join(" ", options));
         try (ProcessMember member = new ProcessMember(program, directory.resolve(name)).start()) {

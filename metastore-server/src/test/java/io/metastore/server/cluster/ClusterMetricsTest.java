@@ -1,11 +1,14 @@
 package io.metastore.server.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
@@ -15,6 +18,7 @@ import io.metastore.server.metrics.Scrape;
 import io.metastore.server.metrics.Scrape.Family;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -85,6 +89,40 @@ class ClusterMetricsTest {
         soon(() -> assertThat(scrape(cluster.awaitLeader())
                         .value("etcd_network_peer_sent_failures_total{To=\"%s\"}".formatted(left)))
                 .isPositive());
+    }
+
+    @Test
+    void aPromotionCountsAtTheLeader() throws Exception {
+        LocalMember leader = cluster.awaitLeader();
+        var members = ClusterGrpc.newBlockingStub(leader.channel()).withDeadlineAfter(60, TimeUnit.SECONDS);
+        var unusedAdded = members.memberAdd(MemberAddRequest.newBuilder()
+                .addPeerURLs(cluster.newPeerUrl("m4"))
+                .setIsLearner(true)
+                .build());
+        MemberPromoteRequest promote =
+                MemberPromoteRequest.newBuilder().setID(cluster.join("m4").id()).build();
+
+        var unusedPromoted = Eventually.answer(LocalCluster.BOUND, () -> members.memberPromote(promote));
+
+        soon(() -> assertThat(scrape(leader).value("etcd_server_learner_promote_successes"))
+                .isEqualTo(1));
+    }
+
+    /** By which one of etcd's alerts goes off. */
+    @Test
+    void aWriteWithoutAMajorityCountsAsAFailedProposal() throws Exception {
+        String failed = "etcd_server_proposals_failed_total";
+        LocalMember leader = cluster.awaitLeader();
+        for (LocalMember member : List.copyOf(cluster.members())) {
+            if (!member.equals(leader)) {
+                cluster.stop(member);
+            }
+        }
+        double before = scrape(leader).value(failed);
+
+        assertThatThrownBy(() -> put(leader, "key")).isInstanceOf(StatusRuntimeException.class);
+
+        soon(() -> assertThat(scrape(leader).value(failed)).isGreaterThan(before));
     }
 
     private interface Assertion {

@@ -253,6 +253,13 @@ class ServerConfigTest {
     }
 
     @Test
+    void membersAreLookedForInTheDomainAndUnderTheNameGiven() throws Exception {
+        ServerConfig config = config("--discovery-srv=a.org", "--discovery-srv-name=blue");
+
+        assertThat(config.discovery()).isEqualTo(new DiscoverySrv("a.org", "blue"));
+    }
+
+    @Test
     void allThatIsWrongIsToldAtOnce() {
         assertThatThrownBy(() -> config("--max-txn-ops=0", "--log-level=loud"))
                 .hasMessageContaining("max-txn-ops")

@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.StatusRequest;
@@ -20,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -43,9 +46,10 @@ class EtcdMetricsTest {
     @BeforeEach
     void start() throws Exception {
         server = MetaStoreServer.builder()
-                .dataDir(directory)
+                .dataDir(directory.resolve("data"))
                 .engine(StorageEngine.MEMORY)
                 .option(Flag.METRICS, "extensive")
+                .option(Flag.AUDIT_LOG, directory.resolve("audit.log").toString())
                 .build()
                 .start();
         channel = server.channel();
@@ -96,12 +100,28 @@ class EtcdMetricsTest {
     @Test
     void theDocumentsNameWhatIsNotInEtcd() throws Exception {
         List<Pattern> named = EtcdMetrics.own();
+        Set<String> served = Scrape.of(endpoint()).families().keySet();
 
-        assertThat(Scrape.of(endpoint()).families().keySet())
+        assertThat(served)
                 .filteredOn(family -> family.startsWith("metastore_"))
                 .isNotEmpty()
                 .allMatch(family ->
                         named.stream().anyMatch(name -> name.matcher(family).matches()));
+        assertThat(named).allMatch(name -> served.stream().anyMatch(name.asMatchPredicate()));
+    }
+
+    @Test
+    void aLeaseThatRunsOutCountsAsExpired() throws Exception {
+        String expired = "etcd_debugging_server_lease_expired_total";
+        assertThat(Scrape.of(endpoint()).value(expired)).isZero();
+
+        var unused = LeaseGrpc.newBlockingStub(channel)
+                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build());
+
+        Eventually.await(
+                Duration.ofSeconds(20),
+                () -> "one expired",
+                () -> Scrape.of(endpoint()).value(expired) == 1);
     }
 
     /** By which an alert tells that a store is nearly full. */

@@ -105,7 +105,7 @@ enum KnownDifference {
     },
     STREAM_SORTED_WITHOUT_ORDER(
             "asked for a stream with a sort target but no order, etcd 3.7 sorts each chunk by itself and"
-                    + " goes on behind the key that came last, so that keys come twice or not at all. We stream in key order;"
+                    + " goes on behind the key that came last, so that keys come twice or not at all. We cut in key order;"
                     + " the generator does not ask") {
         @Override
         Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {

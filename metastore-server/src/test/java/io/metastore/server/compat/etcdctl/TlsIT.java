@@ -121,6 +121,7 @@ class TlsIT {
             "POST /health",
             "GET /livez",
             "GET /livez?verbose",
+            "GET /livez?exclude=serializable_read&verbose",
             "GET /livez/serializable_read?verbose",
             "GET /livez/linearizable_read",
             "POST /livez",

@@ -27,7 +27,8 @@ final class JsonAnswers {
     private static final Pattern VERSION = Pattern.compile("\"version\":\"3\\.7\\.\\d\"");
     private static final Pattern ID = Pattern.compile("\"(ID|lease)\":\"\\d{10,}\"");
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
-    private static final Pattern TTL = Pattern.compile("\"TTL\":\"\\d{4,}\"");
+    /** What is left of a lease depends on when each was asked. What was granted is compared. */
+    private static final Pattern TTL = Pattern.compile("\"TTL\":\"\\d{4,}\"(?=,\"grantedTTL\")");
     /** Of the whole store, which Hash ends with; the hash of the keys has more behind it, and is compared. */
     private static final Pattern HASH = Pattern.compile("\"hash\":\\d+}$");
     /** Of a lease: etcd lists them as its hash map has them, in another order each time. */

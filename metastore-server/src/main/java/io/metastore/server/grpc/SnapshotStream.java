@@ -31,6 +31,8 @@ final class SnapshotStream {
     private static final int PARTS_AT_ONCE = 8;
     /** Parts after which others get their turn on the admin thread. */
     private static final int PARTS_A_STEP = 32;
+    /** Parts after which others get the core. After each would leave a snapshot too little of a machine that is busy. */
+    private static final int PARTS_A_YIELD = 4;
 
     private final Supplier<Backup> source;
     private final String version;
@@ -146,7 +148,7 @@ final class SnapshotStream {
     /**
      * Sends parts while the transport takes them; true when all is sent.
      *
-     * <p>After each, whoever waits for this core gets it. A command passes several threads that need it for microseconds; each would
+     * <p>After every few, whoever waits for this core gets it. A command passes several threads that need it for microseconds; each would
      * else wait for the end of our time slice, which is of milliseconds.
      */
     @SuppressWarnings("ThreadPriorityCheck") // nothing but time depends on it
@@ -168,7 +170,9 @@ final class SnapshotStream {
                 cancelled();
                 return false;
             }
-            Thread.yield();
+            if ((part + 1) % PARTS_A_YIELD == 0) {
+                Thread.yield();
+            }
         }
         return left == 0;
     }

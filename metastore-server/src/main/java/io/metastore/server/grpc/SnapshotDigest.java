@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The SHA-256 of a snapshot's parts in their order. To hash a part takes almost as long as to make it, so another thread may do
- * that while its owner makes the next one; if none comes to it in time, its owner does. While commands are applied no other is
- * asked: they need the cores more. Belongs to one thread at a time.
+ * that while its owner makes the next one; if none comes to it in time, its owner does. No other is asked where a command was
+ * applied since the part before: commands need the cores more. Belongs to one thread at a time.
  */
 final class SnapshotDigest {
     private final MessageDigest sha256;

@@ -26,9 +26,12 @@ final class SnapshotStream {
     /** Larger than etcd's, which are of 32 KiB, because each costs something; any client takes 4 MiB. */
     private static final int PART_BYTES = 256 << 10;
     /** More is made when less than this waits for the transport. */
-    private static final int READY_BYTES = 1 << 20;
-    /** So many parts are made then, not just one that fits: each time, the place among the records has to be found anew. */
-    private static final int PARTS_AT_ONCE = 8;
+    private static final int READY_BYTES = 512 << 10;
+    /**
+     * So many parts are made then. For fewer the place among the records has to be found anew too often; more keep the event loop from
+     * its other clients for too long.
+     */
+    private static final int PARTS_AT_ONCE = 2;
     /** Parts after which others get their turn on the admin thread. */
     private static final int PARTS_A_STEP = 32;
     /** Parts after which others get the core. After each would leave a snapshot too little of a machine that is busy. */

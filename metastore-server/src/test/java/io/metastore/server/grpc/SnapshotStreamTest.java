@@ -252,7 +252,7 @@ class SnapshotStreamTest {
             slow.halfClose();
             slow.request(1);
 
-            Eventually.await(Duration.ofSeconds(10), () -> sent.parts.size() + " parts", () -> sent.parts.size() == 8);
+            Eventually.await(Duration.ofSeconds(10), () -> sent.parts.size() + " parts", () -> sent.parts.size() == 2);
             slow.cancel("has seen enough", null);
         } finally {
             state.close();

@@ -147,6 +147,9 @@ final class RocksDatabase implements AutoCloseable {
                 .setWriteBufferManager(buffers)
                 .setMaxBackgroundJobs(config.backgroundJobs())
                 .setBytesPerSync(MEBIBYTE)
+                // That advice keeps the system from reading ahead, and a walk through files that are not in its cache
+                // waits for each read.
+                .setAdviseRandomOnOpen(false)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(2)
                 .setMaxLogFileSize(4 * MEBIBYTE)

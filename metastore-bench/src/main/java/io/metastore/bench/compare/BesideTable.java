@@ -9,9 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts beside a long call on etcd and on ours, in turn, as lines of the table of single numbers. */
 final class BesideTable {
-    /** What is enough of alternations that take minutes each. */
-    private static final int MOST_ALTERNATIONS = 3;
-
     private final String id;
     private final Report report;
     private final List<PutsBeside> etcd = new ArrayList<>();
@@ -20,10 +17,6 @@ final class BesideTable {
     BesideTable(String id, Report report) {
         this.id = id;
         this.report = report;
-    }
-
-    static int alternations(CompareOptions options) {
-        return Math.min(MOST_ALTERNATIONS, options.alternations);
     }
 
     /** That of etcd, then that of ours. */

@@ -13,6 +13,8 @@ final class DefragRows implements RowGroup {
     private static final int VALUE_BYTES = 1_000;
     private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
     private static final Duration LIMIT = Duration.ofMinutes(9);
+    /** What is enough of alternations that take minutes each. */
+    private static final int MOST_ALTERNATIONS = 3;
 
     @Override
     public List<String> ids() {
@@ -24,9 +26,10 @@ final class DefragRows implements RowGroup {
         KeySpace keys = new KeySpace("bench/key/", options.defragKeys(VALUE_BYTES));
         BesideTable table = new BesideTable(ID, report);
         try (Duel duel = new Duel(arena, options, Pairing.ETCD_AND_OURS.sides(arena), 1, keys, VALUE_BYTES)) {
-            for (int i = 0; i < BesideTable.alternations(options); i++) {
+            for (int i = 0; i < Math.min(MOST_ALTERNATIONS, options.alternations); i++) {
                 table.add(duel.inTurn(i, loads -> {
                     overwrite(loads);
+                    PutsBeside.warmUp(loads, options);
                     return PutsBeside.measure(loads, options, () -> loads.defragment(LIMIT));
                 }));
             }

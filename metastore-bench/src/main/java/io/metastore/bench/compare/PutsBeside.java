@@ -17,8 +17,11 @@ record PutsBeside(LoadResult before, LoadResult meanwhile, LoadResult call) {
     private static final int IN_FLIGHT = 32;
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(20);
 
+    static LoadResult warmUp(Loads loads, CompareOptions options) {
+        return Arena.require(loads.put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup())));
+    }
+
     static PutsBeside measure(Loads loads, CompareOptions options, Supplier<LoadResult> call) {
-        Arena.require(loads.put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup())));
         LoadResult before = Arena.require(loads.put(new Loads.Plan(IN_FLIGHT, options.lead(), options.window())));
         CompletableFuture<LoadResult> called = CompletableFuture.supplyAsync(call, PutsBeside::onThread);
         LoadResult meanwhile = loads.putWhile(() -> !called.isDone(), BETWEEN_LOOKS, IN_FLIGHT);

@@ -31,7 +31,9 @@ final class SnapshotRows implements RowGroup {
         // The snapshot has an event loop of its own, so that puts do not wait for its bytes in the client.
         try (LoadClient reader = new LoadClient();
                 Duel duel = new Duel(arena, options, Pairing.ETCD_AND_OURS.sides(arena), 1, keys, VALUE_BYTES)) {
-            for (int i = 0; i < BesideTable.alternations(options); i++) {
+            // Only once, as each put makes the store larger.
+            duel.inTurn(0, loads -> PutsBeside.warmUp(loads, options));
+            for (int i = 0; i < options.alternations; i++) {
                 List<LoadResult> alone =
                         duel.inTurn(i, loads -> Arena.require(loads.over(reader).snapshot(LIMIT)));
                 double etcd = alone.get(0).megabytesPerSecond();

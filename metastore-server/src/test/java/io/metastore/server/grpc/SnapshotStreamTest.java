@@ -252,7 +252,7 @@ class SnapshotStreamTest {
             slow.halfClose();
             slow.request(1);
 
-            Eventually.await(Duration.ofSeconds(10), () -> sent.parts.size() + " parts", () -> sent.parts.size() == 2);
+            assertThat(sent.parts).hasSize(2);
             slow.cancel("has seen enough", null);
         } finally {
             state.close();
@@ -273,7 +273,7 @@ class SnapshotStreamTest {
         return state;
     }
 
-    /** A service that sends nothing but the snapshot of a state. */
+    /** A service that sends nothing but the snapshot of a state, on the thread of the client that asks for parts. */
     private static final class SnapshotOf implements AutoCloseable {
         private static final AtomicInteger NUMBER = new AtomicInteger();
 
@@ -283,6 +283,7 @@ class SnapshotStreamTest {
         SnapshotOf(StateMachine state, ServerInterceptor interceptor, boolean transportCopies) throws IOException {
             String name = "snapshot-stream-test-" + NUMBER.incrementAndGet();
             server = InProcessServerBuilder.forName(name)
+                    .directExecutor()
                     .intercept(interceptor)
                     .addService(new MaintenanceGrpc.MaintenanceImplBase() {
                         @Override

@@ -79,7 +79,8 @@ class RollingRestartIT {
                     System.out.printf(
                             "%s serves %d keys again after %.1f s%n",
                             member.memberName(), KEYS, (System.nanoTime() - started) / 1e9);
-                    Eventually.answer(BOUND, () -> linearizableGet(member));
+                    long keys = Eventually.answer(BOUND, () -> countKeys(member));
+                    assertThat(keys).isEqualTo(KEYS);
                 }
                 awaitAnswers(200);
             } finally {
@@ -141,15 +142,17 @@ class RollingRestartIT {
         }
     }
 
-    private static boolean linearizableGet(ProcessMember member) {
+    private static long countKeys(ProcessMember member) {
         ManagedChannel channel = member.channel();
         try {
-            KVGrpc.newBlockingStub(channel)
+            return KVGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(5, TimeUnit.SECONDS)
                     .range(RangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8(key(0)))
-                            .build());
-            return true;
+                            .setRangeEnd(ByteString.copyFromUtf8(key(KEYS)))
+                            .setCountOnly(true)
+                            .build())
+                    .getCount();
         } finally {
             channel.shutdownNow();
         }

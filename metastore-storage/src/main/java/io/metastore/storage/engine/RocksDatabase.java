@@ -21,6 +21,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -109,6 +110,22 @@ final class RocksDatabase implements AutoCloseable {
         return List.of(families);
     }
 
+    /** Merges the files of each bucket, gently. */
+    void compact() throws RocksDBException {
+        try {
+            pace(DiskPace.GENTLE);
+            for (Bucket bucket : Bucket.values()) {
+                db.compactRange(family(bucket), null, null, compactions);
+            }
+        } finally {
+            pace(DiskPace.FULL);
+        }
+    }
+
+    private void pace(DiskPace pace) throws RocksDBException {
+        db.setDBOptions(pace.applyTo(MutableDBOptions.builder()).build());
+    }
+
     @Override
     public void close() {
         while (!owned.isEmpty()) {
@@ -138,7 +155,8 @@ final class RocksDatabase implements AutoCloseable {
     private DBOptions databaseOptions(EngineConfig config, LRUCache cache) {
         // The buffers are charged to the cache, so that together they stay within one budget.
         WriteBufferManager buffers = own(new WriteBufferManager(config.writeBufferBytes(), cache, false));
-        return new DBOptions()
+        return DiskPace.FULL
+                .applyTo(new DBOptions())
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
@@ -146,7 +164,6 @@ final class RocksDatabase implements AutoCloseable {
                 .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 .setWriteBufferManager(buffers)
                 .setMaxBackgroundJobs(config.backgroundJobs())
-                .setBytesPerSync(MEBIBYTE)
                 // That advice keeps the system from reading ahead, and a walk through files that are not in its cache
                 // waits for each read.
                 .setAdviseRandomOnOpen(false)

@@ -164,10 +164,7 @@ public final class RocksEngine implements KvEngine {
     public void compact() {
         gate.enter();
         try {
-            RocksDatabase open = database;
-            for (Bucket bucket : Bucket.values()) {
-                open.db.compactRange(open.family(bucket), null, null, open.compactions);
-            }
+            database.compact();
         } catch (RocksDBException failure) {
             throw failed("compact", failure);
         } finally {

@@ -1,0 +1,27 @@
+package io.metastore.storage.engine;
+
+import org.rocksdb.MutableDBOptionsInterface;
+
+/** How much RocksDB's work in the background asks of the disk at once. A flush of the raft log waits behind that. */
+enum DiskPace {
+    /** For work that has to keep up with the writes. */
+    FULL(2 << 20, 1 << 20, false),
+    /** For a defragmentation, which keeps the disk busy for long and is in no hurry. */
+    GENTLE(128 << 10, 256 << 10, true);
+
+    private final long readaheadBytes;
+    private final long bytesPerSync;
+    private final boolean awaitsEarlierWrites;
+
+    DiskPace(long readaheadBytes, long bytesPerSync, boolean awaitsEarlierWrites) {
+        this.readaheadBytes = readaheadBytes;
+        this.bytesPerSync = bytesPerSync;
+        this.awaitsEarlierWrites = awaitsEarlierWrites;
+    }
+
+    <T extends MutableDBOptionsInterface<T>> T applyTo(T options) {
+        return options.setCompactionReadaheadSize(readaheadBytes)
+                .setBytesPerSync(bytesPerSync)
+                .setStrictBytesPerSync(awaitsEarlierWrites);
+    }
+}

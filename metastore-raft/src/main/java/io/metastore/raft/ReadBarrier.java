@@ -3,6 +3,7 @@ package io.metastore.raft;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -131,6 +132,23 @@ public final class ReadBarrier {
      */
     public void pass(Runnable ok, Consumer<RaftException> failed) {
         enter(ok, failed, true);
+    }
+
+    /** Done when all that is agreed on by now is applied here, however long that takes; fails if the member stops before. */
+    public CompletableFuture<Void> catchUp() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        catchUp(done);
+        return done;
+    }
+
+    private void catchUp(CompletableFuture<Void> done) {
+        pass(() -> done.complete(null), why -> {
+            if (why instanceof RaftException.Refused refused && refused.reason() == RaftException.Reason.TIMEOUT) {
+                catchUp(done);
+            } else {
+                done.completeExceptionally(why);
+            }
+        });
     }
 
     /**

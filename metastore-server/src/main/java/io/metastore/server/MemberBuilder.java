@@ -180,11 +180,16 @@ final class MemberBuilder {
         ClientFront.Prepared front =
                 new ClientFront(commons, replica, callers, duties).prepare(identity.clusterId(), hub, expiry);
         front.serveMetrics();
-        awaitLeader(raft, identity.memberId(), closing);
+        await(raft.awaitReady(), Awaited.LEADER, identity.memberId(), closing);
         if (!formerLife.serves()) {
             throw Bootstrap.dataIsGone(identity.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
+        if (!data.isNew()) {
+            // The state on disk may be older than what clients were told, with permissions that are revoked since.
+            // A new member catches up by publishing itself, as etcd does at every start.
+            await(raft.reads().catchUp(), Awaited.AGREED_STATE, identity.memberId(), closing);
+        }
         data.noteServing();
         if (callers.tokens() instanceof SimpleTokens simple) {
             // From here on: a token in the part of the log that was replayed may long have ended.
@@ -307,10 +312,24 @@ final class MemberBuilder {
         dataLoss.complete(null);
     }
 
-    /** However long it takes for enough of the others to be there. */
-    private void awaitLeader(RaftNode raft, long memberId, CompletableFuture<Void> closing)
+    /** What a start needs of the others, and why that may take long. */
+    private enum Awaited {
+        LEADER("a leader", "not enough members have started, or they do not reach each other"),
+        AGREED_STATE("what the others have agreed on", "this member is far behind, or does not reach a majority");
+
+        final String what;
+        final String why;
+
+        Awaited(String what, String why) {
+            this.what = what;
+            this.why = why;
+        }
+    }
+
+    /** However long it takes, unless this member has no reason to go on. */
+    private void await(CompletableFuture<Void> done, Awaited awaited, long memberId, CompletableFuture<Void> closing)
             throws ExecutionException, InterruptedException, StartException {
-        CompletableFuture<?> ready = CompletableFuture.anyOf(raft.awaitReady(), removal, closing, dataLoss);
+        CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss);
         while (true) {
             try {
                 ready.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -318,14 +337,14 @@ final class MemberBuilder {
                     throw new StartException("the member has been permanently removed from the cluster");
                 }
                 if (closing.isDone()) {
-                    throw new StartException("closed while it waited for a leader");
+                    throw new StartException("closed while it waited for " + awaited.what);
                 }
                 if (dataLoss.isDone()) {
                     throw Bootstrap.dataIsGone(memberId);
                 }
                 return;
             } catch (TimeoutException notYet) {
-                LOG.warn("waiting for a leader: not enough members have started, or they do not reach each other");
+                LOG.warn("waiting for {}: {}", awaited.what, awaited.why);
             }
         }
     }

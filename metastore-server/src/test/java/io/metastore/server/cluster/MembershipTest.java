@@ -176,6 +176,17 @@ class MembershipTest {
     }
 
     @Test
+    void aLearnerThatStartsAgainHasWhatItMissed() throws Exception {
+        start(2);
+        LocalMember leader = cluster.awaitLeader();
+        addLearner(leader, "m3");
+        cluster.stop(cluster.join("m3"));
+        leader.put("while it is away");
+
+        assertThat(cluster.join("m3").hasHere("while it is away")).isTrue();
+    }
+
+    @Test
     void aLearnerThatIsToldSoPromotesItself() throws Exception {
         start(1);
         LocalMember first = cluster.awaitLeader();

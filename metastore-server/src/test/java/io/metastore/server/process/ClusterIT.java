@@ -37,14 +37,18 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three members, each a process; each test leaves all three running. */
 @Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterIT {
 
     private static final Duration BOUND = Duration.ofSeconds(30);
@@ -141,21 +145,32 @@ class ClusterIT {
         assertThat(behind.log().substring(logged)).contains("snapshot loaded");
     }
 
+    /** What a kill leaves of its state is older than what it had told clients, and than the permissions that hold. */
+    @Test
+    @Order(Integer.MAX_VALUE) // after it snapshots are large, and the test below tells its steps by their size
+    void aMemberThatStartsAgainServesNothingBeforeItHasCaughtUp() throws Exception {
+        ProcessMember leader = awaitLeader();
+        ProcessMember behind = otherThan(leader);
+        behind.kill();
+        leaveFarBehind(leader);
+        long agreed = header(leader).getRevision();
+
+        behind.start();
+
+        Channels.of(behind).resetConnectBackoff();
+        RangeRequest asItIs = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setSerializable(true)
+                .build();
+        assertThat(kv(behind).range(asItIs).getHeader().getRevision()).isEqualTo(agreed);
+    }
+
     @Test
     void aMemberMayBeKilledAtEachStepOfTakingASnapshot() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         behind.kill();
-        byte[] value = new byte[1 << 20];
-        for (int i = 0; i < 8; i++) { // two seconds of a transfer
-            new Random(i).nextBytes(value);
-            var unused = kv(leader)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("large"))
-                            .setValue(ByteString.copyFrom(value))
-                            .build());
-        }
-        outgrowTheLog(leader, "k");
+        leaveFarBehind(leader);
         Path snapshots = behind.dataDir().resolve("member/raft/snapshot");
         Path fetched = snapshots.resolve("temp");
         Eventually.Condition whole = () -> !Files.exists(fetched) && bytesIn(snapshots) >= 8 << 20;
@@ -168,6 +183,20 @@ class ClusterIT {
         behind.start();
 
         awaitEqualHashes();
+    }
+
+    /** A member that is down then needs a snapshot, whose transfer takes two seconds or more. */
+    private static void leaveFarBehind(ProcessMember leader) {
+        byte[] value = new byte[1 << 20];
+        for (int i = 0; i < 8; i++) {
+            new Random(i).nextBytes(value);
+            var unused = kv(leader)
+                    .put(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("large"))
+                            .setValue(ByteString.copyFrom(value))
+                            .build());
+        }
+        outgrowTheLog(leader, "k");
     }
 
     /**

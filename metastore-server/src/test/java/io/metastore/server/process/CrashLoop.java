@@ -138,9 +138,8 @@ final class CrashLoop {
             ManagedChannel channel = member.channel();
             channels.add(channel);
             Workload workload = new Workload(random.nextLong(), i);
-            int life = epoch;
             LoadClient client = new LoadClient(
-                    i, life + "-" + i, () -> life, channel, workload::next, call -> answered.increment(), MANNER);
+                    i, epoch + "-" + i, 0, channel, workload::next, call -> answered.increment(), MANNER);
             clients.add(client);
             threads.add(new Thread(client, "load-" + i));
         }

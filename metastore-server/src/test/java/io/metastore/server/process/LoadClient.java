@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +43,7 @@ public final class LoadClient implements Runnable {
 
     private final int client;
     private final String name;
-    private final IntSupplier epoch;
+    private final int member;
     private final ManagedChannel channel;
     private final Function<String, Message> requests;
     private final Consumer<Call> answered;
@@ -64,21 +63,21 @@ public final class LoadClient implements Runnable {
      * A client with a number of its own.
      *
      * @param name what the ids of its calls begin with, no other client's
-     * @param epoch which life of its server it talks to; see {@link Call}
+     * @param member the number of the member that it calls
      * @param requests what to ask next, given the id of the call
      * @param answered told of each call that was answered or refused, on the client's thread
      */
     public LoadClient(
             int client,
             String name,
-            IntSupplier epoch,
+            int member,
             ManagedChannel channel,
             Function<String, Message> requests,
             Consumer<Call> answered,
             Manner manner) {
         this.client = client;
         this.name = name;
-        this.epoch = epoch;
+        this.member = member;
         this.channel = channel;
         this.requests = requests;
         this.answered = answered;
@@ -113,7 +112,6 @@ public final class LoadClient implements Runnable {
 
     /** Makes one call, and writes it down. */
     public Call call(String id, Message request) {
-        int epochBefore = epoch.getAsInt();
         long invoked = System.nanoTime();
         @Nullable Message response = null;
         Outcome outcome = Outcome.OK;
@@ -127,9 +125,7 @@ public final class LoadClient implements Runnable {
             outcome = refused(e) ? Outcome.FAILED : Outcome.UNKNOWN;
         }
         long returned = System.nanoTime();
-        // Which life answered is not known where one ended during the call: such a call is in an epoch of its own.
-        int itsEpoch = epoch.getAsInt() == epochBefore ? epochBefore : -(calls.size() * 1_000 + client + 1);
-        Call call = new Call(id, client, itsEpoch, request, invoked, returned, outcome, response);
+        Call call = new Call(id, client, member, request, invoked, returned, outcome, response);
         calls.add(call);
         return call;
     }

@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -78,9 +77,6 @@ final class ClusterLoad implements AutoCloseable {
     private final List<ResumingWatch> watches = new ArrayList<>();
     private final List<RecordedWatch> shortWatches = new ArrayList<>();
     private final AtomicLongArray acknowledgedWrites;
-    /** How often each member was started anew, which tells its lives apart. */
-    private final AtomicIntegerArray lives;
-
     private final Leadership leadership;
     private volatile boolean over;
 
@@ -89,7 +85,6 @@ final class ClusterLoad implements AutoCloseable {
         this.random = new Random(seed);
         int size = cluster.members().size();
         acknowledgedWrites = new AtomicLongArray(size);
-        lives = new AtomicIntegerArray(size);
         cluster.members().forEach(member -> links.add(new ClientLink(member, loops)));
         links.stream().map(ClientLink::channel).forEach(channels::add);
         links.stream().map(ClientLink::channel).forEach(watchChannels::add);
@@ -127,12 +122,11 @@ final class ClusterLoad implements AutoCloseable {
     }
 
     private void run(String work, int client, Function<String, Message> requests, Consumer<Call> told) {
-        int size = channels.size();
-        int member = client % size;
+        int member = client % channels.size();
         LoadClient runner = new LoadClient(
                 client,
                 "c" + client,
-                () -> lives.get(member) * size + member,
+                member,
                 channels.get(member),
                 requests,
                 call -> {
@@ -149,7 +143,7 @@ final class ClusterLoad implements AutoCloseable {
         return new LoadClient(
                 client,
                 name,
-                () -> lives.get(member) * channels.size() + member,
+                member,
                 channels.get(member),
                 id -> {
                     throw new IllegalStateException("does not run by itself");
@@ -199,11 +193,6 @@ final class ClusterLoad implements AutoCloseable {
         return IntStream.range(0, acknowledgedWrites.length())
                 .mapToLong(acknowledgedWrites::get)
                 .sum();
-    }
-
-    /** The member was killed: what it says from now on it says in another life. */
-    void lostItsMemory(int member) {
-        lives.incrementAndGet(member);
     }
 
     /** Connections are tried at once again, not when gRPC thinks that it is time. */

@@ -111,7 +111,6 @@ final class DamageFaults {
             }
             scene.kill(Set.of(victim));
         } else {
-            scene.load().lostItsMemory(victim);
             if (member.exitCode() == 0 || !member.logOfThisStart().matches(complaint)) {
                 scene.violated(
                         Rule.DAMAGE_IS_REPORTED,

@@ -103,7 +103,6 @@ final class DiskFaults {
         if (!member.endsWithin(Scene.EFFECT_BOUND)) {
             throw new AssertionError("%s: member %d goes on after %s".formatted(step, victim, error));
         }
-        scene.load().lostItsMemory(victim);
         String said = member.logOfThisStart();
         if (member.exitCode() != EXIT_FATAL || !said.contains(error)) {
             scene.violated(

@@ -67,12 +67,9 @@ final class Scene {
         return violations;
     }
 
-    /** SIGKILL; what these members say from now on they say in another life. */
+    /** SIGKILL. */
     void kill(Collection<Integer> doomed) {
-        doomed.forEach(member -> {
-            member(member).kill();
-            load.lostItsMemory(member);
-        });
+        doomed.forEach(member -> member(member).kill());
     }
 
     /** Starts members that are down, and waits until all members serve. */

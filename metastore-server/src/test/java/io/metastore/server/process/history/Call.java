@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
  * One call of one client, which makes its calls one after the other. A call that changes anything carries {@code id} in
  * each value that it puts, so that its effect can be found again whatever became of the answer.
  *
- * @param epoch which life of the server the call was made in, counted from its starts
+ * @param member the number of the member that was called, the same after its restarts
  * @param returnedNanos when the answer was there; without meaning for {@link Outcome#UNKNOWN}
  */
 public record Call(
         String id,
         int client,
-        int epoch,
+        int member,
         Message request,
         long invokedNanos,
         long returnedNanos,
@@ -35,14 +35,14 @@ public record Call(
     }
 
     Call with(Message otherResponse) {
-        return new Call(id, client, epoch, request, invokedNanos, returnedNanos, outcome, otherResponse);
+        return new Call(id, client, member, request, invokedNanos, returnedNanos, outcome, otherResponse);
     }
 
     Call with(Outcome otherOutcome) {
-        return new Call(id, client, epoch, request, invokedNanos, returnedNanos, otherOutcome, response);
+        return new Call(id, client, member, request, invokedNanos, returnedNanos, otherOutcome, response);
     }
 
     Call at(long invoked, long returned) {
-        return new Call(id, client, epoch, request, invoked, returned, outcome, response);
+        return new Call(id, client, member, request, invoked, returned, outcome, response);
     }
 }

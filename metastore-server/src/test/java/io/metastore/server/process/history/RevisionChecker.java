@@ -258,14 +258,14 @@ public final class RevisionChecker {
     }
 
     private void checkSerializable() {
-        Map<Integer, List<Call>> byEpoch = new TreeMap<>();
+        Map<Integer, List<Call>> byMember = new TreeMap<>();
         for (Call call : calls) {
             if (call.response() != null && call.isSerializable()) {
-                byEpoch.computeIfAbsent(call.epoch(), epoch -> new ArrayList<>())
+                byMember.computeIfAbsent(call.member(), member -> new ArrayList<>())
                         .add(call);
             }
         }
-        byEpoch.values().forEach(this::checkSerializable);
+        byMember.values().forEach(this::checkSerializable);
     }
 
     private void checkSerializable(List<Call> reads) {

@@ -39,8 +39,11 @@ public final class ReportCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         PrintWriter out = spec.commandLine().getOut();
         Recording recording;
+        Recording earlier;
         try {
             options.check();
+            // Before this run's figures may take their place.
+            earlier = options.against == null ? null : Recording.read(Files.readString(options.against));
             if (options.from != null) {
                 recording = Recording.read(Files.readString(options.from));
             } else {
@@ -54,6 +57,9 @@ public final class ReportCommand implements Callable<Integer> {
         files.write(recording, options.from == null);
         out.println(files.markdown());
         out.println(files.html());
+        if (earlier != null) {
+            out.print(Agreement.of(earlier, recording));
+        }
         out.flush();
         return 0;
     }

@@ -4,6 +4,7 @@ import io.metastore.bench.arena.Contender;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,10 @@ final class ReportOptions {
     @Nullable
     Path from;
 
+    @Option(names = "--against", description = "the figures of an earlier run: prints how far each ratio is from its")
+    @Nullable
+    Path against;
+
     void check() {
         if ((quick ? 1 : 0) + (full ? 1 : 0) + (profile == null ? 0 : 1) > 1) {
             throw new IllegalArgumentException("one of --quick and --full");
@@ -76,8 +81,10 @@ final class ReportOptions {
         if (etcd != null && noEtcd) {
             throw new IllegalArgumentException("--etcd or --no-etcd");
         }
-        if (from != null && !Files.isReadable(from)) {
-            throw new IllegalArgumentException("no file " + from);
+        for (Path figures : Arrays.asList(from, against)) {
+            if (figures != null && !Files.isReadable(figures)) {
+                throw new IllegalArgumentException("no file " + figures);
+            }
         }
         if (!out.toString().endsWith(".md")) {
             throw new IllegalArgumentException("the report is markdown: --out=NAME.md, not " + out);

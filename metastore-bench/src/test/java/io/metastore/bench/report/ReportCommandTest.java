@@ -104,6 +104,15 @@ class ReportCommandTest {
     }
 
     @Test
+    void holdsItsRatiosAgainstThoseOfAnEarlierRun() {
+        String figures = "src/test/resources/report/figures.json";
+
+        assertThat(report("--from=" + figures, "--against=" + figures, "--out=" + dir.resolve("r.md"))
+                        .out())
+                .contains("| w1 | 0.12 | 0.12 | +0.0 % |");
+    }
+
+    @Test
     void saysWhyARowIsMissing() throws Exception {
         assertThat(fromRecorded())
                 .contains("not measured: it failed: connection \\| lost")
@@ -173,6 +182,8 @@ class ReportCommandTest {
                 "--profile=none",
                 "--from=none.json",
                 "--from=pom.xml",
+                "--against=none.json",
+                "--against=pom.xml",
                 "--out=report.txt",
                 "--etcd=none",
                 "--metastore=none --no-etcd",

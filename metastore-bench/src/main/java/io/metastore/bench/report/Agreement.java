@@ -1,0 +1,58 @@
+package io.metastore.bench.report;
+
+import io.metastore.bench.report.Comparisons.Comparison;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** How far the ratios to etcd's rates differ between two runs: of one build that is chance, of two also what was changed. */
+final class Agreement {
+    private static final int TOLERANCE_PERCENT = 15;
+
+    private record Pair(Comparison earlier, Comparison later) {
+        double percent() {
+            return 100 * (later.ratio().median() / earlier.ratio().median() - 1);
+        }
+
+        double distance() {
+            return Math.abs(percent());
+        }
+
+        List<String> cells() {
+            return List.of(
+                    later.row(),
+                    Numbers.text(earlier.ratio()),
+                    Numbers.text(later.ratio()),
+                    String.format(Locale.ROOT, "%+.1f %%", percent()));
+        }
+    }
+
+    private Agreement() {}
+
+    /** A table of the rows that both have, the farthest apart first; their count; and the rows that one run lacks. */
+    static String of(Recording earlier, Recording later) {
+        Map<String, Comparison> alone = new LinkedHashMap<>();
+        Comparisons.rates(earlier).forEach(rate -> alone.put(rate.row(), rate));
+        List<Pair> pairs = new ArrayList<>();
+        for (Comparison rate : Comparisons.rates(later)) {
+            Comparison before = alone.remove(rate.row());
+            if (before == null) {
+                alone.put(rate.row(), rate);
+            } else {
+                pairs.add(new Pair(before, rate));
+            }
+        }
+        pairs.sort(Comparator.comparingDouble(Pair::distance).reversed());
+        long near = pairs.stream()
+                .filter(pair -> pair.distance() <= TOLERANCE_PERCENT)
+                .count();
+        return Markdown.table(
+                        List.of("row", "ratio before", "ratio now", "difference"),
+                        pairs.stream().map(Pair::cells).toList())
+                + "\n%d of %d ratios are within %d %%\n".formatted(near, pairs.size(), TOLERANCE_PERCENT)
+                + (alone.isEmpty() ? "" : "In one run only: " + String.join(", ", alone.keySet()) + "\n");
+    }
+}

@@ -28,6 +28,8 @@ public final class ReadBarrier {
     private static final long RETRY_MILLIS = 20;
     private static final long SWEEP_MILLIS = 50;
     private static final int MAX_WAITING = 1 << 16;
+    /** Short enough for differences of times not to overflow. */
+    private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
 
     /**
      * What the barrier stands on. Never called with the barrier's lock held: raft takes locks of its own to answer, and tells
@@ -131,24 +133,15 @@ public final class ReadBarrier {
      * method returns, or on a thread of raft, and must not block there.
      */
     public void pass(Runnable ok, Consumer<RaftException> failed) {
-        enter(ok, failed, true);
+        enter(ok, failed, true, timeoutNanos);
     }
 
     /** Done when all that is agreed on by now is applied here, however long that takes; fails if the member stops before. */
     public CompletableFuture<Void> catchUp() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        catchUp(done);
+        // Not one read after the other: each would wait for a newer index, which a slow member may never reach in time.
+        enter(() -> done.complete(null), done::completeExceptionally, true, FOR_EVER_NANOS);
         return done;
-    }
-
-    private void catchUp(CompletableFuture<Void> done) {
-        pass(() -> done.complete(null), why -> {
-            if (why instanceof RaftException.Refused refused && refused.reason() == RaftException.Reason.TIMEOUT) {
-                catchUp(done);
-            } else {
-                done.completeExceptionally(why);
-            }
-        });
     }
 
     /**
@@ -166,7 +159,7 @@ public final class ReadBarrier {
         if (wasJustAnswered()) {
             answered.run();
         } else {
-            enter(answered, failed, false);
+            enter(answered, failed, false, timeoutNanos);
         }
     }
 
@@ -176,7 +169,7 @@ public final class ReadBarrier {
         }
     }
 
-    private void enter(Runnable ok, Consumer<RaftException> failed, boolean ofState) {
+    private void enter(Runnable ok, Consumer<RaftException> failed, boolean ofState, long withinNanos) {
         if (source.passesAtOnce()) {
             ok.run();
             return;
@@ -186,7 +179,7 @@ public final class ReadBarrier {
         synchronized (lock) {
             refused = closed ? stopped() : next.size() >= MAX_WAITING ? tooMany() : null;
             if (refused == null) {
-                next.add(new Read(ok, failed, ofState, System.nanoTime() + timeoutNanos));
+                next.add(new Read(ok, failed, ofState, System.nanoTime() + withinNanos));
                 scheduleSweep();
                 round = beginRound();
             }

@@ -97,12 +97,10 @@ class ReadBarrierTest {
         barrier = new ReadBarrier(quorum, timer, TimeUnit.SECONDS.toNanos(1), TimeUnit.HOURS.toNanos(1));
         CompletableFuture<Void> caughtUp = barrier.catchUp();
         quorum.asked.get(0).found.accept(20);
-        eventually("it asks again", () -> quorum.asked.size() == 2);
+        assertThatThrownBy(read()::get).hasMessageContaining("in time");
         assertThat(caughtUp).isNotDone();
 
         quorum.applied = 20;
-        quorum.alone = true; // should this attempt be late too
-        quorum.asked.get(1).found.accept(20);
 
         caughtUp.get();
     }

@@ -185,17 +185,19 @@ final class MemberBuilder {
             throw Bootstrap.dataIsGone(identity.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
+        if (callers.tokens() instanceof SimpleTokens simple) {
+            // From here on: a token in the part of the log that was replayed may long have ended.
+            // Not after catching up: who has logged in while this member was away is to be known here.
+            state.auth().addListener(simple);
+            commons.repeat(Duration.ofSeconds(1), simple::expire);
+        }
         if (!data.isNew()) {
             // The state on disk may be older than what clients were told, with permissions that are revoked since.
             // A new member catches up by publishing itself, as etcd does at every start.
             await(raft.reads().catchUp(), Awaited.AGREED_STATE, identity.memberId(), closing);
+            LOG.debug("caught up appliedIndex={}", state.appliedIndex());
         }
         data.noteServing();
-        if (callers.tokens() instanceof SimpleTokens simple) {
-            // From here on: a token in the part of the log that was replayed may long have ended.
-            state.auth().addListener(simple);
-            commons.repeat(Duration.ofSeconds(1), simple::expire);
-        }
         Publication publication =
                 new Publication(state.members(), replicator::submit, removal::isDone, closing::isDone);
         publication.publish(me(identity, config.advertiseClientUrls()), bootstrap.founders());

@@ -4,6 +4,8 @@ import io.metastore.bench.arena.Spread;
 import io.metastore.bench.load.LoadResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Rounds in which something happened to a cluster under puts: how long it took, and how long puts took before and meanwhile. */
@@ -12,6 +14,8 @@ final class DisturbedPuts {
     private final List<Double> before = new ArrayList<>();
     private final List<Double> meanwhile = new ArrayList<>();
     private final List<Double> ratios = new ArrayList<>();
+    private final Map<String, Long> errors = new TreeMap<>();
+    private long failed;
 
     void add(double tookSeconds, LoadResult putsBefore, LoadResult putsMeanwhile) {
         double p99Before = putsBefore.latency().p99Micros();
@@ -20,6 +24,8 @@ final class DisturbedPuts {
         before.add(p99Before / 1e3);
         meanwhile.add(p99Meanwhile / 1e3);
         ratios.add(p99Meanwhile / p99Before);
+        failed += putsMeanwhile.errors();
+        putsMeanwhile.errorTexts().forEach((text, count) -> errors.merge(text, count, Long::sum));
     }
 
     /** Adds the rows of a comparison; {@code took} says what the seconds are. */
@@ -29,6 +35,16 @@ final class DisturbedPuts {
         report.add(row(id, "p99 of puts before, ms", etcd.before, ours.before, null));
         report.add(row(id, "p99 of puts meanwhile, ms", etcd.meanwhile, ours.meanwhile, null));
         report.add(row(id, "p99 meanwhile against before", etcd.ratios, ours.ratios, Goal.atMost(3)));
+        report.add(new MeasureRow(
+                id,
+                "puts failed meanwhile, in all",
+                Spread.of((double) etcd.failed),
+                Spread.of((double) ours.failed),
+                Goal.atMost(0)));
+        if (etcd.failed + ours.failed > 0) {
+            report.remark("%s: p99 leaves out the puts that failed, of etcd %s, of ours %s"
+                    .formatted(id, etcd.errors, ours.errors));
+        }
     }
 
     private static MeasureRow row(String id, String what, List<Double> etcd, List<Double> ours, @Nullable Goal goal) {

@@ -24,7 +24,7 @@ final class DueLeaseRows implements RowGroup {
     private static final Duration UNTIL_DUE = Duration.ofSeconds(60);
 
     private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @Override
     public List<String> ids() {
@@ -33,13 +33,13 @@ final class DueLeaseRows implements RowGroup {
 
     @Override
     public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
-        DisturbedPuts etcd = measure(arena, options, arena.contenders().get(0));
+        DisturbedPuts etcd = measure(arena, options, arena.contenders().get(0), report);
         arena.stopAll();
-        DisturbedPuts ours = measure(arena, options, arena.contenders().get(1));
+        DisturbedPuts ours = measure(arena, options, arena.contenders().get(1), report);
         DisturbedPuts.report(report, ID, "last lease due to all gone, s", Goal.atMost(5), etcd, ours);
     }
 
-    private static DisturbedPuts measure(Arena arena, CompareOptions options, Contender contender) {
+    private static DisturbedPuts measure(Arena arena, CompareOptions options, Contender contender, Report report) {
         Cluster cluster = arena.startCluster(contender, 3);
         DisturbedPuts seen = new DisturbedPuts();
         ServerProcess leader = arena.leaderOf(cluster);
@@ -55,19 +55,26 @@ final class DueLeaseRows implements RowGroup {
             loads.putWhile(() -> System.nanoTime() < due, Duration.ofMillis(1), 1);
             long lastDue = due + Duration.ofSeconds(1).toNanos();
             long[] gone = new long[1];
-            LoadResult meanwhile = Arena.require(loads.putWhile(
+            LoadResult meanwhile = loads.putWhile(
                     () -> {
                         long now = System.nanoTime();
                         gone[0] = loads.leases(CALL_LIMIT) == 0 ? now : 0;
                         return gone[0] == 0 && now - due < LIMIT.toNanos();
                     },
                     BETWEEN_LOOKS,
-                    IN_FLIGHT));
-            if (gone[0] == 0) {
-                throw new IllegalStateException("leases stay for %d s".formatted(LIMIT.toSeconds()));
+                    IN_FLIGHT);
+            if (gone[0] == 0 && System.nanoTime() - due < LIMIT.toNanos()) {
+                throw new IllegalStateException(
+                        "the puts on %s broke off: %s".formatted(contender.name(), meanwhile.errorTexts()));
             }
-            double seconds = (gone[0] - lastDue) / 1e9;
+            double seconds = ((gone[0] == 0 ? System.nanoTime() : gone[0]) - lastDue) / 1e9;
             seen.add(seconds, before, meanwhile);
+            if (gone[0] == 0) {
+                report.remark(
+                        "%s: %s still had leases after %.0f s of round %d, which counts as that long and was its last"
+                                .formatted(ID, contender.name(), seconds, i + 1));
+                break;
+            }
             Arena.progress("%s without its leases after %.1f s".formatted(contender.name(), seconds));
         }
         return seen;

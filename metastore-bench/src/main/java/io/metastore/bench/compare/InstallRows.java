@@ -53,8 +53,8 @@ final class InstallRows implements RowGroup {
             long id = loads.addMember(seat.ports().peerUrl(), CHANGE_LIMIT);
             ServerProcess added = arena.startBeside(contender, seat);
             long limit = System.nanoTime() + LIMIT.toNanos();
-            LoadResult meanwhile = Arena.require(loads.putWhile(
-                    () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, BETWEEN_LOOKS, IN_FLIGHT));
+            LoadResult meanwhile = loads.putWhile(
+                    () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, BETWEEN_LOOKS, IN_FLIGHT);
             added.awaitReady();
             double seconds = added.untilReady().toNanos() / 1e9;
             seen.add(seconds, before, meanwhile);

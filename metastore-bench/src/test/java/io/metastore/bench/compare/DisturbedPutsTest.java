@@ -1,0 +1,44 @@
+package io.metastore.bench.compare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.measure.CpuSample;
+import io.metastore.bench.measure.Latency;
+import io.metastore.bench.measure.ProcessUsage;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class DisturbedPutsTest {
+    private static LoadResult puts(long failed) {
+        return new LoadResult(
+                "put",
+                100,
+                0,
+                failed,
+                failed == 0 ? Map.of() : Map.of("timed out", failed),
+                new Latency(100, 1, 1, 1, 1, 1),
+                new CpuSample.Use(1, 1, 1, 0, Map.of()),
+                new ProcessUsage.Memory(0, 0, 0),
+                Map.of());
+    }
+
+    private static DisturbedPuts rounds(long... failed) {
+        DisturbedPuts rounds = new DisturbedPuts();
+        for (long ofOne : failed) {
+            rounds.add(1, puts(0), puts(ofOne));
+        }
+        return rounds;
+    }
+
+    @Test
+    void oneFailedPutInOneRoundMissesTheGoal() {
+        Report report = new Report(Map.of());
+
+        DisturbedPuts.report(report, "due", "s", null, rounds(2, 0, 3), rounds(0, 1, 0));
+
+        assertThat(report.toMarkdown())
+                .contains("| due | puts failed meanwhile, in all | 5.00 | 1.00 | <= 0 | no |")
+                .contains("of etcd {timed out=5}, of ours {timed out=1}");
+    }
+}

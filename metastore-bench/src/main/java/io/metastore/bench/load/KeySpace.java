@@ -46,8 +46,17 @@ public final class KeySpace {
     /** The same as field {@code first} and the one after it. */
     void putWholeRange(ByteSink out, int first) {
         out.bytesField(first, prefix);
+        out.bytesField(first + 1, prefixEnd());
+    }
+
+    byte[] prefix() {
+        return prefix.clone();
+    }
+
+    /** The least key behind all that have the prefix. */
+    byte[] prefixEnd() {
         byte[] end = prefix.clone();
         end[end.length - 1]++;
-        out.bytesField(first + 1, end);
+        return end;
     }
 }

@@ -138,6 +138,11 @@ public final class Loads {
         return runToEnd("fill", new FillLoad(keys, values(), putsPerTxn), inFlight, limit);
     }
 
+    /** Deletes all that begins with the prefix of the keys, at most {@code pageKeys} with one call. Ends at the first error. */
+    public LoadResult deletePrefix(int pageKeys, Duration limit) {
+        return runToEnd("delete", new DeleteLoad(keys.prefix(), keys.prefixEnd(), pageKeys), 1, limit);
+    }
+
     /** Compacts to the current revision and waits until that is done. */
     public LoadResult compact(Duration limit) {
         return runToEnd("compact", new CompactLoad(), 1, limit);

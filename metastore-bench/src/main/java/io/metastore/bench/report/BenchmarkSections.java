@@ -124,7 +124,7 @@ final class BenchmarkSections {
             rows.add(curveRow(recording, title, PUT_AND_GET, "-clients-" + clients));
             others.add(curveRow(recording, title, TXN_AND_LEASE, "-clients-" + clients));
         }
-        return "### Clients\n\nEach with one operation under way; a connection each, up to 50. Values of 256 bytes; puts of 100,000 keys, gets of 1,000.\n\n"
+        return "### Clients\n\nEach with one operation under way; a connection each, up to 50. Values of 256 bytes; puts of up to 100,000 keys, gets of 1,000.\n\n"
                 + Markdown.table(curveColumns("Clients", PUT_AND_GET), rows)
                 + "\nA transaction creates an absent key; a lease is granted, gets a key, and is revoked: three calls.\n\n"
                 + Markdown.table(curveColumns("Clients", TXN_AND_LEASE), others)

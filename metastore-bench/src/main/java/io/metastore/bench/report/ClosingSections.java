@@ -109,7 +109,7 @@ final class ClosingSections {
                 - **Long runs**, unless the profile is `full`: short windows hide compaction of the engine and slow leaks.
                 - **Your clients.** The load client is far cheaper than gRPC's; a real one takes more CPU, and dilutes a ratio, as the rows through jetcd show.
                 - **Your disk.** Rates at few clients follow the time of a flush; caches of virtual disks make it short.
-                - **Equal content.** In rows that end by time the faster server has stored more when the next row begins.
+                - **Equal content.** In rows that end by time the faster server has stored more when the next round begins.
                 - **What was published then on this machine.** Those figures come from another processor, disk and system.
 
                 ---
@@ -123,7 +123,8 @@ final class ClosingSections {
         long prompter = p99.stream().filter(rate -> rate.ratio().median() < 1).count();
         long failed = recording.rows().stream()
                 .filter(row -> recording.command(row).isPresent())
-                .filter(row -> recording.runs(row, Recording.OURS).isEmpty())
+                .filter(row -> recording.runs(row, Recording.OURS).isEmpty()
+                        || recording.failure(row, Recording.OURS).isPresent())
                 .count();
         return """
                 ## Conclusion
@@ -131,7 +132,7 @@ final class ClosingSections {
                 - Rows in which MetaStore did more operations a second than etcd: %s
                 - Rows in which its P99 was lower: %s
                 - Rows that failed on MetaStore: %d
-                - Against what was published of MetaStore in Go: see the summary's last column
+                %s- Against what was published of MetaStore in Go: see the summary's last column
 
                 Whether that is enough for a purpose, its own workload on its own hardware has to say.
 
@@ -139,7 +140,21 @@ final class ClosingSections {
                 """.formatted(
                         rates.isEmpty() ? "none to compare" : "%d of %d".formatted(ahead, rates.size()),
                         p99.isEmpty() ? "none to compare" : "%d of %d".formatted(prompter, p99.size()),
-                        failed);
+                        failed,
+                        failures(recording));
+    }
+
+    /** A line for each: the tables show nothing of a failure that came after good rounds. */
+    private static String failures(Recording recording) {
+        StringBuilder lines = new StringBuilder();
+        for (String row : recording.rows()) {
+            for (String contender : List.of(Recording.OURS, Recording.ETCD)) {
+                recording
+                        .failure(row, contender)
+                        .ifPresent(why -> lines.append("- `%s` on %s: %s\n".formatted(row, contender, why)));
+            }
+        }
+        return lines.toString();
     }
 
     static String appendices(Recording recording) {

@@ -126,7 +126,7 @@ final class HeadSections {
                 recording.has(Recording.ETCD) ? recording.fact("etcd command").trim() : "none");
     }
 
-    static String methodology() {
+    static String methodology(Recording recording) {
         return """
                 ## Test Methodology
 
@@ -152,12 +152,21 @@ final class HeadSections {
                    - The same operation over and over from one worker, from eight, and with values and clients of many sizes
                    - The same client against both servers; bytes allocated by JMH on an embedded member
 
-                A row is measured in rounds, in which both servers take turns; the other one sleeps. There are five, and up to
-                ten or for a minute where the ratio's standard error is more than 4%% before. Both were loaded for some seconds
-                at the start. Before each row the revisions that others have left are compacted away, and single operations run once
-                without being counted.
-
+                A row is measured in rounds, in which both servers take turns; the other one sleeps. Both were loaded for some seconds
+                at the start, and single operations run once without being counted.
+                %s
                 ---
-                """.formatted();
+                """.formatted(recording
+                .object(Recording.REPEAT_SECONDS)
+                .map(HeadSections::repetition)
+                .orElse(""));
+    }
+
+    private static String repetition(Object seconds) {
+        return """
+                Each time a row begins, the keys of those before are deleted and compacted away. Beside etcd, the row that scatters
+                most then gets its rounds again, until each ratio has a standard error of %s %% or %d rounds, or the time is over:
+                `--repeat-seconds=%s` for each row. Resident memory is therefore of whatever ran before; the rows of value sizes come last.
+                """.formatted(Numbers.text(100 * Repetition.STEADY), Repetition.MOST_ROUNDS, seconds);
     }
 }

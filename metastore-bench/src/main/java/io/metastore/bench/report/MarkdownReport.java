@@ -11,7 +11,7 @@ final class MarkdownReport {
                 HeadSections.title(recording),
                 HeadSections.summary(recording),
                 HeadSections.environment(recording),
-                HeadSections.methodology(),
+                HeadSections.methodology(recording),
                 ResultSections.all(recording, profile),
                 BenchmarkSections.all(recording, profile),
                 AnalysisSections.performance(recording),

@@ -2,11 +2,6 @@ package io.metastore.bench.report;
 
 import io.metastore.bench.arena.Arena;
 import io.metastore.bench.arena.GcLog;
-import io.metastore.bench.http2.LoadClient;
-import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
-import io.metastore.bench.load.LoadTarget;
-import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.Pause;
 import io.metastore.bench.workload.WorkloadRun;
 import java.nio.file.Path;
@@ -22,12 +17,6 @@ import java.util.function.Predicate;
 /** Measures the rows: of each row one run on the first contestant, one on the next, and again. Only who runs is awake. */
 final class Measurement {
     private static final int SETTLE_MILLIS = 200;
-    /** Of the ratios of two runs most are then within 15 % of each other. */
-    private static final double STEADY = 0.04;
-
-    private static final long MORE_ROUNDS_NANOS = 60_000_000_000L;
-    private static final String NOTHING_NEW = "required revision has been compacted";
-    private static final Duration COMPACT_LIMIT = Duration.ofMinutes(2);
     /** Of every other row a timeline is not shown, and would be most of the recording. */
     private static final String WITH_TIMELINE = "w2";
 
@@ -61,20 +50,37 @@ final class Measurement {
         }
     }
 
-    void run(List<RowPlan> rows, Recording recording) {
-        rows.forEach(row -> measure(row, recording));
+    /**
+     * Measures each row, and then those again that scatter most. A row's rounds so come to lie minutes apart, and no one spell of
+     * the machine decides it.
+     *
+     * @param repeatTime for each row; all share the sum, and a row that is begun is ended
+     */
+    void run(List<RowPlan> rows, Duration repeatTime, Recording recording) {
+        List<RowPlan> measured = new ArrayList<>();
+        for (RowPlan row : rows) {
+            if (chosen.test(row.id())) {
+                measure(row, recording);
+                measured.add(row);
+            } else {
+                recording.skip(row.id(), "not chosen for this run");
+            }
+        }
+        long endNanos = System.nanoTime() + repeatTime.toNanos() * measured.size();
+        Optional<RowPlan> next = Repetition.next(measured, recording);
+        while (next.isPresent() && System.nanoTime() < endNanos) {
+            measure(next.get(), recording);
+            next = Repetition.next(measured, recording);
+        }
     }
 
-    /**
-     * Erases the revisions that the rows before have left. A server that drags a long history along spends some windows on its
-     * collector and others not: their rates then differ by half.
-     */
-    private static void compact(Contestant contestant) {
-        try (LoadTarget target = LoadTarget.of(new LoadClient(), contestant.endpoint(), 1, contestant.pid())) {
-            LoadResult compacted = new Loads(target, new KeySpace("/", 1), 0).compact(COMPACT_LIMIT);
-            // Refused where nothing was written since the last time.
-            if (compacted.errorTexts().keySet().stream().anyMatch(text -> !text.contains(NOTHING_NEW))) {
-                throw new IllegalStateException("the compaction before it failed: " + compacted.errorTexts());
+    /** Comes after the rows: a server that ran before goes on, and is not to keep gigabytes of them. */
+    void cleanUp() {
+        for (Contestant contestant : contestants) {
+            try {
+                awake(contestant, ReportKeys::erase);
+            } catch (IllegalStateException e) {
+                Arena.progress("%s keeps keys of the report: %s".formatted(contestant.name(), e.getMessage()));
             }
         }
     }
@@ -88,21 +94,20 @@ final class Measurement {
     }
 
     private void measure(RowPlan row, Recording recording) {
-        if (!chosen.test(row.id())) {
-            recording.skip(row.id(), "not chosen for this run");
-            return;
-        }
         recording.command(row.id(), "workload " + row.arguments());
         for (Contestant contestant : contestants) {
             attempt(row, contestant, recording, awake -> {
-                compact(awake);
-                if (row.wantsWarmUp()) {
-                    workload(awake, row.arguments(), List.of());
-                }
+                ReportKeys.erase(awake);
+                Pause.millis(SETTLE_MILLIS);
             });
         }
-        long endNanos = System.nanoTime() + MORE_ROUNDS_NANOS;
-        for (int round = 0; round < row.rounds() || wantsMore(row, round, recording, endNanos); round++) {
+        if (row.wantsWarmUp()) {
+            for (Contestant contestant : contestants) {
+                attempt(row, contestant, recording, awake -> workload(awake, row.arguments(), List.of()));
+            }
+        }
+        int before = recording.runs(row.id(), Recording.OURS).size();
+        for (int round = before; round < before + row.rounds(); round++) {
             for (Contestant contestant : inTurn(round)) {
                 attempt(
                         row,
@@ -114,15 +119,11 @@ final class Measurement {
         Arena.progress(recording.line(row.id()));
     }
 
-    private boolean wantsMore(RowPlan row, int rounds, Recording recording, long endNanos) {
-        return row.rounds() > 1
-                && rounds < profile.mostRounds()
-                && System.nanoTime() < endNanos
-                && recording.uncertainty(row.id()) > STEADY;
-    }
-
-    /** What fails is told in its row, and ends no other. */
+    /** A failure ends this row on this server, so that no rounds are paired that did not follow each other. */
     private static void attempt(RowPlan row, Contestant contestant, Recording recording, Turn turn) {
+        if (recording.failure(row.id(), contestant.name()).isPresent()) {
+            return;
+        }
         awake(contestant, awake -> {
             try {
                 turn.take(awake);
@@ -161,8 +162,8 @@ final class Measurement {
     /** The workload's numbers; on keys that no other run has, if the row does not name its own. */
     private Map<String, Object> workload(Contestant contestant, String arguments, List<String> more) {
         List<String> all = new ArrayList<>(List.of(arguments.split(" ", -1)));
-        if (!arguments.contains(RowPlan.KEY_PREFIX)) {
-            all.add(RowPlan.KEY_PREFIX + "/r" + runs++);
+        if (!arguments.contains(ReportKeys.OPTION)) {
+            all.add(ReportKeys.OPTION + runs++);
         }
         all.addAll(List.of(
                 "--limit-seconds=120", "--endpoint=" + contestant.endpoint(), "--server-pid=" + contestant.pid()));

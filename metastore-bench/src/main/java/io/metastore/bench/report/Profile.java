@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param rounds how often a row is measured on each server, in alternation
  * @param curveRounds the same of the rows that make a curve
- * @param mostRounds of a row whose ratio is not steady before
+ * @param repeatSeconds for each row, in which those that scatter most are measured again
  * @param percent of the published number of operations, in workloads that end by number
  * @param forks of each JMH benchmark; 0: none are run
  */
@@ -15,7 +15,7 @@ record Profile(
         String name,
         int rounds,
         int curveRounds,
-        int mostRounds,
+        int repeatSeconds,
         double warmupSeconds,
         double sustainedSeconds,
         double mixedSeconds,
@@ -31,13 +31,13 @@ record Profile(
 
     /** A few seconds: shows that all of it works, and measures nothing. */
     static final Profile MOMENT = new Profile(
-            "moment", 1, 1, 1, 0.1, 0.5, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
+            "moment", 1, 1, 0, 0.1, 0.5, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
 
     static final Profile QUICK = new Profile(
             "quick",
             2,
             1,
-            2,
+            0,
             10,
             8,
             2,
@@ -53,7 +53,7 @@ record Profile(
             "standard",
             5,
             5,
-            10,
+            30,
             16,
             5,
             2,
@@ -69,7 +69,7 @@ record Profile(
             "full",
             5,
             5,
-            10,
+            120,
             30,
             300,
             20,

@@ -13,6 +13,8 @@ import java.util.OptionalDouble;
 final class Recording {
     static final String OURS = "metastore";
     static final String ETCD = "etcd";
+    /** Absent where rows were neither repeated nor given an empty store. */
+    static final String REPEAT_SECONDS = "repeat_seconds";
 
     private static final long FORMAT = 1;
 
@@ -151,20 +153,8 @@ final class Recording {
         return ratios.isEmpty() ? Optional.empty() : Optional.of(Spread.of(ratios));
     }
 
-    /** How far the mean ratio of the rates may be off by chance: its standard error as a share of it; 0 without etcd. */
-    double uncertainty(String row) {
-        List<Double> ratios = ratios(row, Figure.PER_SECOND);
-        if (ratios.size() < 2) {
-            return 0;
-        }
-        double mean = ratios.stream().mapToDouble(Double::doubleValue).sum() / ratios.size();
-        double squares = ratios.stream()
-                .mapToDouble(ratio -> (ratio - mean) * (ratio - mean))
-                .sum();
-        return Math.sqrt(squares / (ratios.size() - 1) / ratios.size()) / mean;
-    }
-
-    private List<Double> ratios(String row, Figure figure) {
+    /** The same round by round. */
+    List<Double> ratios(String row, Figure figure) {
         List<Map<String, Object>> ours = runs(row, OURS);
         List<Map<String, Object>> etcd = runs(row, ETCD);
         List<Double> ratios = new ArrayList<>();
@@ -176,6 +166,16 @@ final class Recording {
             }
         }
         return ratios;
+    }
+
+    /** Whether anything of the row has failed, on either server. */
+    boolean hasFailed(String row) {
+        return failure(row, OURS).isPresent() || failure(row, ETCD).isPresent();
+    }
+
+    /** What ended the row on that server; rounds before it may have figures. */
+    Optional<String> failure(String row, String contender) {
+        return Optional.ofNullable(row(row).get("why-" + contender)).map(Object::toString);
     }
 
     /** Why there is no figure. */
@@ -198,10 +198,11 @@ final class Recording {
         for (String contender : List.of(ETCD, OURS)) {
             spread(row, contender, Figure.PER_SECOND)
                     .ifPresent(rate -> line.append(" | %s %.0f/s".formatted(contender, rate.median())));
-            Object why = row(row).get("why-" + contender);
-            line.append(why == null ? "" : " | " + contender + ": " + why);
+            failure(row, contender).ifPresent(why -> line.append(" | %s: %s".formatted(contender, why)));
         }
-        return line.toString();
+        ratio(row, Figure.PER_SECOND)
+                .ifPresent(ratio -> line.append(" | ratio ").append(ratio));
+        return line.append(" | rounds: ").append(runs(row, OURS).size()).toString();
     }
 
     private Map<String, Object> row(String id) {

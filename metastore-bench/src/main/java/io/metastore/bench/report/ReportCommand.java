@@ -84,6 +84,7 @@ public final class ReportCommand implements Callable<Integer> {
                 }
             }
             Recording recording = Recording.begin(profile, names(contenders), environment);
+            recording.put(Recording.REPEAT_SECONDS, options.repeatTime().toSeconds());
             if (options.endpoint != null) {
                 contestants.add(Contestant.running(Endpoint.parse(options.endpoint), options.serverPid));
                 recording.skip(RestartRuns.ID, "the server was running before");
@@ -110,8 +111,10 @@ public final class ReportCommand implements Callable<Integer> {
         Measurement measurement = new Measurement(contestants, profile, options::chosen, arena.dir());
         measurement.warmUp(1);
         contestants.forEach(one -> recording.putResources(one.name(), "before", one.resources()));
-        measurement.run(RowPlan.of(profile), recording);
+        measurement.run(RowPlan.of(profile), options.repeatTime(), recording);
+        measurement.run(RowPlan.ofValueSizes(profile), options.repeatTime(), recording);
         contestants.forEach(one -> recording.putResources(one.name(), "after", one.resources()));
+        measurement.cleanUp();
     }
 
     /** Clusters of three, all members on this machine. */
@@ -127,7 +130,7 @@ public final class ReportCommand implements Callable<Integer> {
                     .toList();
             Measurement measurement = new Measurement(leaders, profile, options::chosen, arena.dir());
             measurement.warmUp(3);
-            measurement.run(rows, recording);
+            measurement.run(rows, options.repeatTime(), recording);
             arena.stopAll();
         }
     }

@@ -3,6 +3,7 @@ package io.metastore.bench.report;
 import io.metastore.bench.arena.Contender;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +18,12 @@ final class ReportOptions {
 
     @Option(names = "--full", description = "more rounds, and five minutes of sustained load a round")
     boolean full;
+
+    @Option(
+            names = "--repeat-seconds",
+            description = "for each row, in which those that scatter most are measured again (30; quick 0, full 120)")
+    @Nullable
+    Integer repeatSeconds;
 
     @Option(names = "--profile", hidden = true, description = "moment, quick, standard or full")
     @Nullable
@@ -41,7 +48,10 @@ final class ReportOptions {
     @Option(names = "--metastore-arg", description = "one more argument for ours; may be repeated")
     List<String> metastoreArguments = new ArrayList<>();
 
-    @Option(names = "--endpoint", description = "host:port of a MetaStore that runs already, measured alone")
+    @Option(
+            names = "--endpoint",
+            description =
+                    "host:port of a MetaStore that runs already, measured alone; its history is compacted, and its keys below /metastore-bench/ are deleted")
     @Nullable
     String endpoint;
 
@@ -78,6 +88,9 @@ final class ReportOptions {
         if (endpoint != null && (etcd != null || metastore != null)) {
             throw new IllegalArgumentException("--endpoint is measured alone: without --etcd and --metastore");
         }
+        if (repeatSeconds != null && (repeatSeconds < 0 || repeatSeconds > 86_400)) {
+            throw new IllegalArgumentException("--repeat-seconds from 0 to 86400, not " + repeatSeconds);
+        }
         if (etcd != null && noEtcd) {
             throw new IllegalArgumentException("--etcd or --no-etcd");
         }
@@ -93,6 +106,11 @@ final class ReportOptions {
 
     Profile profile() {
         return Profile.named(profile != null ? profile : quick ? "quick" : full ? "full" : "standard");
+    }
+
+    Duration repeatTime() {
+        return Duration.ofSeconds(
+                repeatSeconds != null ? repeatSeconds : profile().repeatSeconds());
     }
 
     boolean chosen(String row) {

@@ -118,7 +118,7 @@ final class ResultSections {
                                         profile.watchers().stream()
                                                 .map("%,d"::formatted)
                                                 .toList())),
-                        "Events per watcher: by puts one after another, round robin, or each seen by all",
+                        "Events per watcher: round robin, or each seen by all; one client puts, but in the last table",
                         "Total events: see the tables; all must come, once and in order, or the row fails"))
                 .append("**Results:**\n");
         for (int watchers : profile.watchers()) {
@@ -127,6 +127,10 @@ final class ResultSections {
                     watchTable(recording, "w4-prefix-" + watchers, "%,d watchers of one prefix".formatted(watchers)));
         }
         return out
+                + watchTable(
+                        recording,
+                        RowPlan.BUSY_WATCH,
+                        "100 watchers of one prefix on a stream each, and 50 clients that put")
                 + chart(recording, Charts.WATCH, "events a second by watchers of one prefix")
                 + analysis(
                         recording,

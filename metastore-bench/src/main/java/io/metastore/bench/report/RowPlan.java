@@ -12,18 +12,37 @@ import java.util.Locale;
 record RowPlan(String id, String arguments, int rounds) {
     static final List<String> OPERATIONS = List.of("put", "get", "delete", "range", "txn", "lease");
 
-    static final String KEY_PREFIX = "--key-prefix=";
+    /** Events that do not wait for one client's flushes. */
+    static final String BUSY_WATCH = "w4-busy";
 
-    /** Keys of a curve, over all clients: many enough that they do not meet, and they stay when others come. */
+    /** Keys of a curve, over all clients: many enough that they do not meet. */
     private static final int CURVE_KEYS = 100_000;
 
-    /** In the order in which they are measured: first those that leave few keys behind, as keys cost every later row. */
+    /** On one member, with small values. */
     static List<RowPlan> of(Profile profile) {
         List<RowPlan> rows = new ArrayList<>();
-        curves(profile, rows);
+        for (String operation : List.of("put", "get", "lease", "txn")) {
+            clients(operation, "-clients-", profile, rows);
+        }
         singles(profile, rows);
         workloads(profile, rows);
         throughJetcd(profile, rows);
+        return rows;
+    }
+
+    /** On one member, after all else: large values leave gigabytes of heap behind, and with them another pace of collections. */
+    static List<RowPlan> ofValueSizes(Profile profile) {
+        List<RowPlan> rows = new ArrayList<>();
+        String time = seconds(profile.singleSeconds());
+        for (int bytes : profile.valueBytes()) {
+            for (String operation : List.of("get", "put")) {
+                rows.add(new RowPlan(
+                        operation + "-bytes-" + bytes,
+                        "single --operation=%s --value-bytes=%d --workers=8 --conns=4 --keys=16 %sbytes%s"
+                                .formatted(operation, bytes, ReportKeys.OPTION, time),
+                        profile.curveRounds()));
+            }
+        }
         return rows;
     }
 
@@ -62,6 +81,10 @@ record RowPlan(String id, String arguments, int rounds) {
                     "W4 --watchers=%d --ops=%d --shared-prefix".formatted(watchers, shared),
                     rounds));
         }
+        rows.add(new RowPlan(
+                BUSY_WATCH,
+                "W4 --watchers=100 --streams=100 --shared-prefix --workers=50 --conns=4 --ops=" + profile.share(200),
+                rounds));
         rows.add(new RowPlan("w5", "W5 --workers=10 --ops=" + pairs, rounds));
         rows.add(new RowPlan("w6", "W6 --ops=%d --physical".formatted(profile.share(2_000)), rounds));
     }
@@ -90,22 +113,6 @@ record RowPlan(String id, String arguments, int rounds) {
         rows.add(new RowPlan("get-parallel", "single --operation=get" + eight, profile.rounds()));
     }
 
-    private static void curves(Profile profile, List<RowPlan> rows) {
-        String time = seconds(profile.singleSeconds());
-        for (String operation : List.of("put", "get")) {
-            for (int bytes : profile.valueBytes()) {
-                rows.add(new RowPlan(
-                        operation + "-bytes-" + bytes,
-                        "single --operation=%s --value-bytes=%d --workers=8 --conns=4 --keys=16 %s/bytes%s"
-                                .formatted(operation, bytes, KEY_PREFIX, time),
-                        profile.curveRounds()));
-            }
-        }
-        for (String operation : List.of("put", "get", "lease", "txn")) {
-            clients(operation, "-clients-", profile, rows);
-        }
-    }
-
     private static void clients(String operation, String suffix, Profile profile, List<RowPlan> rows) {
         for (int clients : profile.clients()) {
             rows.add(new RowPlan(
@@ -125,8 +132,8 @@ record RowPlan(String id, String arguments, int rounds) {
     private static String keys(String operation, int clients) {
         return switch (operation) {
             case "txn" -> "";
-            case "get" -> " --keys=1000 " + KEY_PREFIX + "/read";
-            default -> " --keys=%d %s/clients".formatted(CURVE_KEYS / clients, KEY_PREFIX);
+            case "get" -> " --keys=1000 " + ReportKeys.OPTION + "read";
+            default -> " --keys=%d %sclients".formatted(CURVE_KEYS / clients, ReportKeys.OPTION);
         };
     }
 

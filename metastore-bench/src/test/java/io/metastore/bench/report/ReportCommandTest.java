@@ -180,6 +180,7 @@ class ReportCommandTest {
             strings = {
                 "--quick --full",
                 "--profile=none",
+                "--repeat-seconds=-1",
                 "--from=none.json",
                 "--from=pom.xml",
                 "--against=none.json",

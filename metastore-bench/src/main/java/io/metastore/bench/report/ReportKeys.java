@@ -1,0 +1,44 @@
+package io.metastore.bench.report;
+
+import io.metastore.bench.arena.Arena;
+import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.load.LoadTarget;
+import io.metastore.bench.load.Loads;
+import java.time.Duration;
+
+/**
+ * The keys that the report puts. Were they to stay, a row would measure those before it too: etcd's collector and its compactions
+ * go through all keys that it has.
+ */
+final class ReportKeys {
+    /** Nothing is put or deleted but below this, so that a server which ran before keeps its keys. */
+    private static final String ROOT = "/metastore-bench/";
+
+    /** The option of a workload that puts its keys there; a name is to follow. */
+    static final String OPTION = "--key-prefix=" + ROOT;
+
+    private static final int PAGE_KEYS = 50_000;
+    private static final String NOTHING_NEW = "required revision has been compacted";
+    private static final Duration LIMIT = Duration.ofMinutes(30);
+
+    private ReportKeys() {}
+
+    /**
+     * Deletes them, and compacts the whole history of the store.
+     *
+     * @throws IllegalStateException if the server refuses either
+     */
+    static void erase(Contestant contestant) {
+        try (LoadTarget target = LoadTarget.of(new LoadClient(), contestant.endpoint(), 1, contestant.pid())) {
+            Loads loads = new Loads(target, new KeySpace(ROOT, 1), 0);
+            Arena.require(loads.deletePrefix(PAGE_KEYS, LIMIT));
+            LoadResult compacted = loads.compact(LIMIT);
+            // Refused where nothing was written since the last time.
+            if (compacted.errorTexts().keySet().stream().anyMatch(text -> !text.contains(NOTHING_NEW))) {
+                throw new IllegalStateException("the compaction failed: " + compacted.errorTexts());
+            }
+        }
+    }
+}

@@ -1,0 +1,20 @@
+package io.metastore.bench.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ClosingSectionsTest {
+    @Test
+    void aGoodRoundDoesNotHideAFailure() {
+        Recording recording = Recording.begin(Profile.MOMENT, List.of(Recording.OURS), Map.of());
+        recording.command("w4-100", "workload W4");
+        recording.addRun("w4-100", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1))));
+        recording.fail("w4-100", Recording.OURS, "3 events were lost");
+
+        assertThat(ClosingSections.conclusion(recording))
+                .contains("- Rows that failed on MetaStore: 1\n- `w4-100` on metastore: 3 events were lost\n");
+    }
+}

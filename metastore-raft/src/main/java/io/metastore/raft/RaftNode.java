@@ -178,6 +178,9 @@ public final class RaftNode implements AutoCloseable {
         try {
             NodeManager.getInstance().addAddress(self.getEndpoint());
             initialized = node.init(options);
+            if (initialized) {
+                everyElectionTimeout(new StalledReplicator(node, threads::onSnapshotThread));
+            }
         } catch (RuntimeException e) {
             fatal.report("raft cannot start", e);
             initialized = false;

@@ -3,6 +3,7 @@ package io.metastore.raft;
 import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
@@ -136,6 +137,59 @@ class SnapshotInstallTest {
         awaitSnapshotAtLateMember();
         assertThat(closed).isDone();
         assertThat(askedInVain).hasValue(1);
+    }
+
+    /** A heartbeat overtakes a probe while the leader's log is cut. jraft by itself sends nothing but heartbeats from then on. */
+    @Test
+    void getsAnotherSnapshotWhenTheRefusalOfAProbeHasEndedTheFirst() throws Exception {
+        leaveLateMemberBehindUnknownToTheLeader();
+        CompletableFuture<Call> probe = new CompletableFuture<>();
+        CompletableFuture<Call> heartbeat = new CompletableFuture<>();
+        CompletableFuture<Call> install = new CompletableFuture<>();
+        tap = call -> {
+            boolean isKept = isInstall(call) && install.complete(call);
+            if (call.to() == LATE && call.method().equals("AppendEntries")) {
+                isKept = (append(call).hasData() ? probe : heartbeat).complete(call);
+            }
+            if (!isKept) {
+                call.passOn();
+            }
+        };
+        group.start(LATE);
+        RaftNode leader = group.node(heartbeat.get(20, TimeUnit.SECONDS).from());
+        heartbeat.join().passOn(new Nobody()); // so that all know who leads
+        for (int i = 0; i < 2; i++) {
+            group.addMany(100);
+            leader.snapshotNow().get(10, TimeUnit.SECONDS);
+        }
+
+        heartbeat.join().passOn();
+        Call first = install.get(20, TimeUnit.SECONDS);
+        probe.join().passOn();
+        first.reply().failed(new ConnectException("cut by the test"));
+
+        awaitSnapshotAtLateMember();
+    }
+
+    /** With a log that is not empty: from the beginning of a log jraft can always probe again. */
+    private void leaveLateMemberBehindUnknownToTheLeader() throws Exception {
+        group.start(LATE);
+        group.awaitAgreement();
+        group.stop(LATE);
+        takeSnapshots();
+        takeSnapshots();
+        long former = group.awaitLeader();
+        group.stop(former);
+        group.start(former);
+        group.awaitAgreement();
+    }
+
+    private static AppendEntriesRequest append(Call call) {
+        try {
+            return AppendEntriesRequest.parseFrom(call.body());
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
     }
 
     @Test

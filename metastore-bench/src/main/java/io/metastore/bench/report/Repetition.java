@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** Which row to measure once more: that whose ratio a second run would be least likely to find again. */
 final class Repetition {
-    /** At this standard error two runs are within 15 % of each other in more than 99 of 100 rows. */
+    /** If rounds are independent, 15 % between two runs is then nearly three standard errors of their difference. */
     static final double STEADY = 0.035;
 
     /** So that a row which never settles leaves time to the others. */

@@ -13,7 +13,7 @@ import java.util.List;
 /** What grows, and what is measured at each of its sizes, on a server that holds nothing else. */
 enum Curve {
     /** Keys with values of 100 bytes: puts and gets at random, and the first page of all keys with their count. */
-    KEYS(10_000, 100_000, 1_000_000, 10_000_000) {
+    KEYS(10_000, 100_000, 1_000_000, 10_000_000, 100_000_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, size, SMALL_VALUE);

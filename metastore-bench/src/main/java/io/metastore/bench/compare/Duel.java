@@ -70,7 +70,7 @@ final class Duel implements AutoCloseable {
         Duration warmup = first ? options.warmup() : options.warmup().dividedBy(3);
         eachInTurn(0, spec.addressed(), (party, load) -> {
             if (spec.writes()) {
-                Arena.require(load.with(party.tokens.root()).compact(COMPACT_LIMIT));
+                load.with(party.tokens.root()).ensureCompacted(COMPACT_LIMIT);
             }
             return load(spec, party, load, new Loads.Plan(spec.inFlight(), Duration.ZERO, warmup));
         });

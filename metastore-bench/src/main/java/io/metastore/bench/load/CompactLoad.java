@@ -5,6 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks for the current revision, then compacts to it and waits until that is physically done. For one slot. */
 final class CompactLoad implements UnaryWorkload, Call {
+    /** The refusal where no key has changed since the last compaction. */
+    static final String NOTHING_NEW = "required revision has been compacted";
+
     private final ProtoCursor reply = new ProtoCursor();
     private final ProtoCursor header = new ProtoCursor();
     private long revision;

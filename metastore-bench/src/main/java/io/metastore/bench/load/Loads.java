@@ -148,6 +148,18 @@ public final class Loads {
         return runToEnd("compact", new CompactLoad(), 1, limit);
     }
 
+    /**
+     * Leaves the store without history, whether or not it has any.
+     *
+     * @throws IllegalStateException if the compaction fails for another reason than that it was made before
+     */
+    public void ensureCompacted(Duration limit) {
+        LoadResult result = compact(limit);
+        if (result.errorTexts().keySet().stream().anyMatch(text -> !text.contains(CompactLoad.NOTHING_NEW))) {
+            throw new IllegalStateException("compact failed: " + result.errorTexts());
+        }
+    }
+
     /** Takes a snapshot of the whole store, and throws it away. One shorter than the keys' values is an error. */
     public LoadResult snapshot(Duration limit) {
         long leastBytes = (long) keys.count() * valueBytes;

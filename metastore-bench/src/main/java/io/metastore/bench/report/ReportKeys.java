@@ -3,7 +3,6 @@ package io.metastore.bench.report;
 import io.metastore.bench.arena.Arena;
 import io.metastore.bench.http2.LoadClient;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.LoadTarget;
 import io.metastore.bench.load.Loads;
 import java.time.Duration;
@@ -20,7 +19,6 @@ final class ReportKeys {
     static final String OPTION = "--key-prefix=" + ROOT;
 
     private static final int PAGE_KEYS = 50_000;
-    private static final String NOTHING_NEW = "required revision has been compacted";
     private static final Duration LIMIT = Duration.ofMinutes(30);
 
     private ReportKeys() {}
@@ -34,11 +32,7 @@ final class ReportKeys {
         try (LoadTarget target = LoadTarget.of(new LoadClient(), contestant.endpoint(), 1, contestant.pid())) {
             Loads loads = new Loads(target, new KeySpace(ROOT, 1), 0);
             Arena.require(loads.deletePrefix(PAGE_KEYS, LIMIT));
-            LoadResult compacted = loads.compact(LIMIT);
-            // Refused where nothing was written since the last time.
-            if (compacted.errorTexts().keySet().stream().anyMatch(text -> !text.contains(NOTHING_NEW))) {
-                throw new IllegalStateException("the compaction failed: " + compacted.errorTexts());
-            }
+            loads.ensureCompacted(LIMIT);
         }
     }
 }

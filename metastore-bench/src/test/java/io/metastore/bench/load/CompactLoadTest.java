@@ -1,0 +1,37 @@
+package io.metastore.bench.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
+import io.metastore.bench.http2.Endpoint;
+import io.metastore.bench.http2.LoadClient;
+import io.metastore.server.MetaStoreServer;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class CompactLoadTest {
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    @Test
+    void aStoreThatIsCompactedAlreadyIsNoFailure(@TempDir Path dir) throws Exception {
+        try (MetaStoreServer server =
+                        MetaStoreServer.builder().dataDir(dir).build().start();
+                LoadTarget target = LoadTarget.of(
+                        new LoadClient(),
+                        Endpoint.parse(server.clientEndpoints().get(0).toString()),
+                        1,
+                        0)) {
+            Loads loads = new Loads(target, new KeySpace("a/", 25), 1);
+            assertThat(loads.fill(5, 1, LIMIT).errorTexts()).isEmpty();
+
+            loads.ensureCompacted(LIMIT);
+
+            assertThat(loads.compact(LIMIT).errors()).as("refusals").isOne();
+            assertThatNoException().isThrownBy(() -> loads.ensureCompacted(LIMIT));
+        }
+    }
+}

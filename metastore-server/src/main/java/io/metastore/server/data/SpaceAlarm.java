@@ -83,6 +83,12 @@ public final class SpaceAlarm {
         if (underWay != null) {
             return underWay;
         }
+        if (isRaised()) {
+            // It was on its way at the first look, and has arrived since.
+            raising.set(null);
+            agreed.complete(null);
+            return agreed;
+        }
         if (!told.getAndSet(true)) {
             LOG.warn(
                     "raising alarm NOSPACE dbSize={} quota={} diskFull={}",

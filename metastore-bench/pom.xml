@@ -187,6 +187,7 @@
             <exclude>io/metastore/bench/jmh/**</exclude>
             <exclude>META-INF/BenchmarkList</exclude>
             <exclude>META-INF/CompilerHints</exclude>
+            <exclude>logback.xml</exclude>
           </excludes>
           <!-- The manifest names the libraries: it must follow them even when no class has changed. -->
           <forceCreation>true</forceCreation>

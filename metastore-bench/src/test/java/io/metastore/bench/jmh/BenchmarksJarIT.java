@@ -48,6 +48,7 @@ class BenchmarksJarIT {
                 "true");
 
         assertThat(output).contains("KvBenchmark.put:gc.alloc.rate.norm");
+        assertThat(output).as("what is logged is measured too").doesNotContain(" DEBUG ", " INFO ");
     }
 
     private String jar(String... arguments) throws IOException, InterruptedException {

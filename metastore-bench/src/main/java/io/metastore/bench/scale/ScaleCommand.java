@@ -44,14 +44,14 @@ public final class ScaleCommand implements Callable<Integer> {
 
     @Option(
             names = "--curve-seconds",
-            defaultValue = "120",
+            defaultValue = "400",
             description = "a size that would take a curve beyond this time is left out, and said (${DEFAULT-VALUE})")
     private int curveSeconds;
 
     @Option(names = "--window-seconds", defaultValue = "2", description = "(${DEFAULT-VALUE})")
     private double windowSeconds;
 
-    @Option(names = "--warmup-seconds", defaultValue = "5", description = "before each window (${DEFAULT-VALUE})")
+    @Option(names = "--warmup-seconds", defaultValue = "15", description = "before each window (${DEFAULT-VALUE})")
     private double warmupSeconds;
 
     @Option(names = "--metastore", description = "the program to start; else that of this build, or on PATH")

@@ -28,7 +28,7 @@ final class ClosingSections {
 
                 **Written again from the figures, without measuring:**
                 ```bash
-                metastore-bench/bin/metastore-bench report --from docs/performance-report/figures.json
+                metastore-bench/bin/metastore-bench report --from docs/performance-report/figures.json.gz
                 ```
 
                 **Row by row** (with `--endpoint`, and a `--key-prefix` of its own for each run):
@@ -163,7 +163,7 @@ final class ClosingSections {
 
                 Every run of every row, with counts, percentiles, CPU, memory, disk and errors.
 
-                **Location**: `performance-report/figures.json`, under `rows`
+                **Location**: `performance-report/figures.json.gz`, under `rows`
 
                 ---
 
@@ -171,7 +171,7 @@ final class ClosingSections {
 
                 JMH's own results, as it writes them.
 
-                **Location**: `performance-report/figures.json`, under `jmh`%s
+                **Location**: `performance-report/figures.json.gz`, under `jmh`%s
 
                 ---
 

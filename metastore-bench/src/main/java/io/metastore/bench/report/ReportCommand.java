@@ -7,7 +7,6 @@ import io.metastore.bench.arena.Environment;
 import io.metastore.bench.http2.Endpoint;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,9 +42,9 @@ public final class ReportCommand implements Callable<Integer> {
         try {
             options.check();
             // Before this run's figures may take their place.
-            earlier = options.against == null ? null : Recording.read(Files.readString(options.against));
+            earlier = options.against == null ? null : ReportFiles.read(options.against);
             if (options.from != null) {
-                recording = Recording.read(Files.readString(options.from));
+                recording = ReportFiles.read(options.from);
             } else {
                 // As it will be read: the same figures give the same report.
                 recording = Recording.read(measure().toJson());

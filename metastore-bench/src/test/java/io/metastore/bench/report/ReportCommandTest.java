@@ -171,8 +171,17 @@ class ReportCommandTest {
         assertThat(dir.resolve("work")).isEmptyDirectory();
 
         // What was recorded writes the same report again.
-        report("--from=" + dir.resolve("performance-report/figures.json"), "--out=" + dir.resolve("again.md"));
+        report("--from=" + dir.resolve("performance-report/figures.json.gz"), "--out=" + dir.resolve("again.md"));
         assertThat(dir.resolve("again.md")).hasSameTextualContentAs(dir.resolve("m.md"), StandardCharsets.UTF_8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{}"})
+    void refusesFiguresThatAreNotPackedAsTheirNameSays(String content) throws Exception {
+        CommandRun run = report("--from=" + Files.writeString(dir.resolve("figures.json.gz"), content));
+
+        assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);
+        assertThat(run.err()).contains("is no whole gzip file");
     }
 
     @ParameterizedTest

@@ -1,10 +1,10 @@
-<!-- For the member in JMH's process. Left to itself Logback prints every HTTP/2 frame, and that is what would be measured. -->
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
-      <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{24} %msg%n</pattern>
+      <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
+  <logger name="com.alipay.sofa.jraft" level="${jraft.log:-error}"/>
   <root level="warn">
     <appender-ref ref="console"/>
   </root>

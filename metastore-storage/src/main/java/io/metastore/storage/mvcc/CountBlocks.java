@@ -17,11 +17,14 @@ final class CountBlocks {
         long count;
         /** The revision that the stored count is of; later changes are not in it. */
         long storedAt;
+        /** None of its keys was created or deleted after this revision, as far as is known; only merging asks. */
+        long changedAt;
 
         Block(Key start, long count, long storedAt) {
             this.start = start;
             this.count = count;
             this.storedAt = storedAt;
+            this.changedAt = storedAt;
         }
     }
 

@@ -54,8 +54,10 @@ final class Erasure {
             if (!started) {
                 // Counting must not need the history that goes now.
                 store.counts().storeAll(batch, store.currentRevision());
+                store.counts().beginMerging();
                 started = true;
             }
+            store.counts().mergeSome(store.config().compactionBatch(), job.to());
             eraseDeadKeys();
             if (isDone) {
                 Meta.FINISHED_COMPACTION.put(batch, job.to());

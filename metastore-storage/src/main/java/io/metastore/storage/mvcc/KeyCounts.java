@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * stored with the revision it is of, now and then, and all are at a stop; after a crash the changes since are added from
  * history. So compaction must not erase history that the stored counts still need: before it erases, it stores them all.
  *
+ * <p>Blocks are split as they grow, but merged only by a compaction. A split walks over the deleted keys of its block too, so where
+ * keys come and go, as under leases, merging at once would have the apply thread walk over all that ever went, again and again.
+ *
  * <p>Changed by who holds the store's write lock; read by any thread.
  */
 final class KeyCounts {
@@ -52,7 +55,11 @@ final class KeyCounts {
     private final Set<Block> reshaped = new LinkedHashSet<>();
     private final List<Key> removed = new ArrayList<>();
     private final Set<Block> oversized = new LinkedHashSet<>();
+    private final Set<Block> undersized = new LinkedHashSet<>();
     private final Deque<Block> round = new ArrayDeque<>();
+    /** So many of the first of {@link #undersized} were there when the compaction began. */
+    private int mergeable;
+
     private long roundRevision;
     private boolean roundOpen;
     private long recordsSinceRound;
@@ -62,7 +69,9 @@ final class KeyCounts {
     KeyCounts(KvEngine engine, CurrentKeys keys, History history, long currentRevision) {
         this.engine = engine;
         this.keys = keys;
-        this.blocks = new CountBlocks(readStored());
+        List<Block> stored = readStored();
+        stored.stream().filter(block -> block.count < SMALL_BLOCK).forEach(undersized::add);
+        this.blocks = new CountBlocks(stored);
         this.recent = new RecentDeltas(RECENT, currentRevision);
         long counted = Meta.COUNTED.read(engine, 0)[0];
         try (HistoryCursor cursor = history.walk(counted + 1, 0, Long.MAX_VALUE)) {
@@ -72,9 +81,8 @@ final class KeyCounts {
                 if (record.liveDelta() != 0) {
                     Block block = blocks.blockOf(cursor.change().key());
                     if (record.main() > block.storedAt) {
-                        // No merging here: blocks have different revisions until all is caught up.
                         blocks.add(block, record.liveDelta());
-                        noteChange(block);
+                        noteChange(block, record.main());
                     }
                 }
             }
@@ -194,7 +202,7 @@ final class KeyCounts {
         try {
             for (LiveDelta delta : deltas) {
                 recent.add(delta);
-                add(delta.key(), delta.sign());
+                add(delta);
             }
             publication.run();
         } finally {
@@ -213,6 +221,34 @@ final class KeyCounts {
             }
         }
         oversized.clear();
+    }
+
+    /** A compaction begins: the blocks that have become small by now may be merged, each once. */
+    void beginMerging() {
+        mergeable = undersized.size();
+    }
+
+    /**
+     * Merges some of them into their neighbours. That is stored with the next write.
+     *
+     * @param most blocks to look at
+     * @param compacted a block that has changed after this revision keeps tombstones or is in use, and waits for a later one
+     */
+    void mergeSome(int most, long compacted) {
+        long stamp = lock.writeLock();
+        try {
+            for (int i = 0; i < most && mergeable > 0; i++, mergeable--) {
+                Block block = undersized.iterator().next();
+                undersized.remove(block);
+                if (block.changedAt > compacted) {
+                    undersized.add(block);
+                } else if (block.count < SMALL_BLOCK) {
+                    mergeDown(block);
+                }
+            }
+        } finally {
+            lock.unlockWrite(stamp);
+        }
     }
 
     /** Puts what must be stored with the next write, as of {@code published}, the revision before it. */
@@ -299,25 +335,25 @@ final class KeyCounts {
         batch.put(Bucket.COUNT, start.bytes(), Arrays.copyOf(value, end));
     }
 
-    private void add(Key key, int delta) {
-        Block block = blocks.add(key, delta);
+    private void add(LiveDelta delta) {
+        Block block = blocks.add(delta.key(), delta.sign());
         assert block.count >= 0 : "a block of " + block.count + " keys";
-        noteChange(block);
-        if (delta < 0 && block.count < SMALL_BLOCK) {
-            mergeDown(block);
-        }
+        noteChange(block, delta.revision());
     }
 
-    private void noteChange(Block block) {
+    private void noteChange(Block block, long revision) {
+        block.changedAt = revision;
         dirty.add(block);
         if (block.count > MAX_BLOCK) {
             oversized.add(block);
+        } else if (block.count < SMALL_BLOCK) {
+            undersized.add(block);
         }
     }
 
     private void mergeDown(Block block) {
         Block previous = blocks.before(block);
-        if (previous == null || previous.count + block.count > FULL_BLOCK) {
+        if (previous == null || (block.count > 0 && previous.count + block.count > FULL_BLOCK)) {
             return;
         }
         blocks.remove(block);

@@ -49,11 +49,14 @@ public final class PrefixReader {
 
     private PrefixReport read(PrefixQuery query, KeyRange range, BlockCopy blocks) {
         int[] levels = commonLevels(query, range, blocks);
-        BitSet chosen = choose(query, levels);
+        BitSet chosen = choose(query, blocks, levels);
         PrefixTally tally = new PrefixTally(query);
         long since = nanoTime.getAsLong();
         long missing = 0;
         for (int block = 0; block < blocks.size(); block++) {
+            if (blocks.count(block) == 0) {
+                continue; // its keys are deleted, and it stays until a compaction
+            }
             boolean edge = levels[block] < 0;
             boolean inTime = nanoTime.getAsLong() - since < MAX_TIME.toNanos();
             if (edge || (inTime && chosen.get(block))) {
@@ -100,12 +103,13 @@ public final class PrefixReader {
     }
 
     /** Blocks to look at: those with a boundary, if they are not too many; and of each kind every so many. */
-    private BitSet choose(PrefixQuery query, int[] levels) {
+    private BitSet choose(PrefixQuery query, BlockCopy blocks, int[] levels) {
         int mixed = 0;
         int whole = 0;
-        for (int level : levels) {
+        for (int block = 0; block < levels.length; block++) {
+            int level = levels[block];
             if (level == query.depth()) {
-                whole++;
+                whole += blocks.count(block) > 0 ? 1 : 0;
             } else if (level >= 0) {
                 mixed++;
             }
@@ -116,16 +120,18 @@ public final class PrefixReader {
         BitSet chosen = new BitSet(levels.length);
         int mixedSeen = 0;
         int wholeSeen = 0;
+        boolean behindBoundary = false;
         for (int block = 0; block < levels.length; block++) {
-            if (levels[block] < 0) {
+            behindBoundary |= levels[block] < query.depth();
+            if (levels[block] < 0 || blocks.count(block) == 0) {
                 continue;
             }
             if (levels[block] < query.depth()) {
                 chosen.set(block, mixedSeen++ % everyMixed == 0);
             } else {
                 // The first behind a boundary too: there are no more of them than boundaries.
-                boolean first = allMixed && block > 0 && levels[block - 1] < query.depth();
-                chosen.set(block, wholeSeen++ % everyWhole == 0 || first);
+                chosen.set(block, wholeSeen++ % everyWhole == 0 || (allMixed && behindBoundary));
+                behindBoundary = false;
             }
         }
         return chosen;

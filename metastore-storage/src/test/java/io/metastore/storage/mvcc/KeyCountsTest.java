@@ -17,6 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyCountsTest {
 
@@ -129,7 +131,77 @@ class KeyCountsTest {
 
         store.apply(txn -> txn.deleteRange(new KeyRange(Key.of("000001"), null), null));
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isEqualTo(1);
+        store.compact(store.mvcc.currentRevision());
+        store.erase();
         assertThat(store.mvcc.counts().blocks()).isLessThan(3);
+    }
+
+    /** Each split would walk over all keys that have been deleted there. */
+    @Test
+    void keysThatComeAndGoDoNotReshapeTheBlocks() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        putWave(store, 0);
+        int blocks = store.mvcc.counts().blocks();
+        assertThat(blocks).isGreaterThan(3);
+
+        for (int wave = 1; wave < 5; wave++) {
+            store.apply(txn -> txn.deleteRange(KeyRange.ALL, null));
+            assertThat(store.mvcc.counts().blocks()).isEqualTo(blocks);
+            putWave(store, wave);
+            assertThat(store.mvcc.counts().blocks()).isEqualTo(blocks);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void blocksThatWereEmptiedBeforeARestartAreMergedAfterIt(boolean crash) {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        putWave(store, 0);
+        store.apply(txn -> txn.deleteRange(KeyRange.ALL, null));
+        if (crash) {
+            store.reopenAfterCrash();
+        } else {
+            store.reopen();
+        }
+        assertThat(store.mvcc.counts().blocks()).isGreaterThan(3);
+
+        store.compact(store.mvcc.currentRevision());
+        store.erase();
+        store.put("a", "");
+        store.reopenAfterCrash();
+
+        assertThat(store.mvcc.counts().blocks()).isOne();
+        assertThat(store.mvcc.count(KeyRange.ALL, 0)).isOne();
+    }
+
+    @Test
+    void blocksStayForAsLongAsTheirDeletionsAreInHistory() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        putWave(store, 0);
+        long full = store.mvcc.currentRevision();
+        int blocks = store.mvcc.counts().blocks();
+        store.apply(txn -> txn.deleteRange(KeyRange.ALL, null));
+
+        store.compact(full);
+        store.erase();
+        assertThat(store.mvcc.counts().blocks()).isEqualTo(blocks);
+        assertThat(store.mvcc.count(KeyRange.ALL, full)).isEqualTo(1000);
+
+        store.compact(store.mvcc.currentRevision());
+        store.erase();
+        assertThat(store.mvcc.counts().blocks()).isOne();
+
+        store.reopenAfterCrash(); // before a write has stored the merges
+        assertThat(store.mvcc.count(KeyRange.ALL, 0)).isZero();
+    }
+
+    /** A new key of each of a thousand clients. */
+    private static void putWave(StoreFixture store, int wave) {
+        store.apply(txn -> {
+            for (int client = 0; client < 1000; client++) {
+                txn.put(Key.of("%03d/%d".formatted(client, wave)), ByteString.EMPTY, 0);
+            }
+        });
     }
 
     @Test

@@ -93,6 +93,20 @@ class PrefixReaderTest {
     }
 
     @Test
+    void deletedKeysMakeNoPrefixAndUseUpNoLooks() {
+        store.apply(txn -> {
+            put(txn, "/gone/", 5000, 1);
+            put(txn, "/kept/", 500, 1);
+        });
+        store.apply(txn -> txn.deleteRange(KeyRange.ofPrefix(Key.of("/gone/")), null));
+
+        PrefixReport report = reader(5).read(query("", 1, 100));
+
+        assertThat(names(report)).containsExactly("/kept/");
+        assertThat(report.prefixes()).allMatch(Prefix::bytesExact);
+    }
+
+    @Test
     void theLargestAreKeptWithWhatTheyLieIn() {
         store.apply(txn -> {
             put(txn, "/a/x/", 3, 10);

@@ -3,7 +3,7 @@ package io.metastore.storage.engine;
 /**
  * How much memory outside the heap the engine may use, and how it uses the disk.
  *
- * <p>{@code nativeBytes} bounds cached blocks, their indexes and filters, and the write buffers together;
+ * <p>{@code nativeBytes} bounds cached blocks, their indexes and filters, cached long values, and the write buffers together;
  * {@code writeBufferBytes} is the part of it for writes that have not reached a file. Values of {@code blobBytes} and more are
  * kept in files of their own.
  */
@@ -23,6 +23,11 @@ public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobByte
             throw new IllegalArgumentException(
                     "blob threshold %d, background jobs %d: must be positive".formatted(blobBytes, backgroundJobs));
         }
+    }
+
+    /** The part of {@code nativeBytes} for values of {@code blobBytes} and more that were lately read. */
+    long blobCacheBytes() {
+        return (nativeBytes - writeBufferBytes) / 4;
     }
 
     /** Splits a budget: half for writes, at most 256 MiB; the rest for reads. */

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.Properties;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
@@ -53,7 +54,8 @@ final class RocksDatabase implements AutoCloseable {
 
     private RocksDatabase(Path directory, EngineConfig config) throws RocksDBException {
         try {
-            LRUCache cache = own(new LRUCache(config.nativeBytes(), shardBits(config.nativeBytes())));
+            long cacheBytes = config.nativeBytes() - config.blobCacheBytes();
+            LRUCache cache = own(new LRUCache(cacheBytes, shardBits(cacheBytes)));
             DBOptions options = own(databaseOptions(config, cache));
             List<ColumnFamilyDescriptor> descriptors = descriptors(config, cache);
             List<ColumnFamilyHandle> handles = new ArrayList<>();
@@ -176,14 +178,15 @@ final class RocksDatabase implements AutoCloseable {
 
     private List<ColumnFamilyDescriptor> descriptors(EngineConfig config, LRUCache cache) {
         BloomFilter bloom = own(new BloomFilter(10, false));
-        ColumnFamilyOptions plain = own(familyOptions(config, table(cache, 4 * KIBIBYTE)));
+        ColumnFamilyOptions plain = own(familyOptions(new ColumnFamilyOptions(), config, table(cache, 4 * KIBIBYTE)));
         BlockBasedTableConfig filtered =
                 table(cache, 4 * KIBIBYTE).setFilterPolicy(bloom).setWholeKeyFiltering(true);
         // Who puts a new key looks for it first. Filters spare the search through write buffers, as that through files.
-        ColumnFamilyOptions keys = own(familyOptions(config, filtered)
+        ColumnFamilyOptions keys = own(familyOptions(new ColumnFamilyOptions(), config, filtered)
                 .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
                 .setMemtableWholeKeyFiltering(true));
-        ColumnFamilyOptions history = own(familyOptions(config, table(cache, 16 * KIBIBYTE)));
+        ColumnFamilyOptions history =
+                own(familyOptions(withBlobCache(config.blobCacheBytes()), config, table(cache, 16 * KIBIBYTE)));
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, plain));
         for (int id = 1; id <= Bucket.maxId(); id++) {
@@ -210,9 +213,23 @@ final class RocksDatabase implements AutoCloseable {
                 .setPinL0FilterAndIndexBlocksInCache(true);
     }
 
-    private static ColumnFamilyOptions familyOptions(EngineConfig config, BlockBasedTableConfig table) {
-        return new ColumnFamilyOptions()
-                .setTableFormatConfig(table)
+    /**
+     * Without it a long value is read from its file, checked and unpacked for each get. RocksDB's Java binding takes this cache
+     * only as text, so it cannot be that of the blocks.
+     */
+    private static ColumnFamilyOptions withBlobCache(long bytes) {
+        Properties text = new Properties();
+        text.setProperty("blob_cache", "{capacity=" + bytes + ";num_shard_bits=" + shardBits(bytes) + "}");
+        ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(text);
+        if (options == null) {
+            throw new EngineException("RocksDB does not take " + text);
+        }
+        return options;
+    }
+
+    private static ColumnFamilyOptions familyOptions(
+            ColumnFamilyOptions options, EngineConfig config, BlockBasedTableConfig table) {
+        return options.setTableFormatConfig(table)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setForceConsistencyChecks(true)
                 .setWriteBufferSize(Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3)))

@@ -2,7 +2,11 @@ package io.metastore.storage.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDBException;
 
 class RocksDatabaseTest {
 
@@ -13,5 +17,24 @@ class RocksDatabaseTest {
         assertThat(RocksDatabase.shardBits(64L << 20)).isEqualTo(1);
         assertThat(RocksDatabase.shardBits(176L << 20)).isEqualTo(2);
         assertThat(RocksDatabase.shardBits(1L << 40)).isEqualTo(6);
+    }
+
+    @Test
+    void aLongValueThatWasReadStaysInMemoryWithinTheBudget(@TempDir Path directory) throws RocksDBException {
+        byte[] key = {1};
+        byte[] value = new byte[1 << 20];
+        try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
+            ColumnFamilyHandle history = database.family(Bucket.REV);
+            database.db.put(history, database.writes, key, value);
+            database.db.compactRange(history);
+
+            assertThat(database.db.get(history, key)).isEqualTo(value);
+
+            assertThat(database.db.getLongProperty(history, "rocksdb.blob-cache-usage"))
+                    .isGreaterThan(value.length);
+            assertThat(database.db.getLongProperty(history, "rocksdb.blob-cache-capacity")
+                            + database.db.getLongProperty(history, "rocksdb.block-cache-capacity"))
+                    .isEqualTo(EngineConfig.DEFAULT.nativeBytes());
+        }
     }
 }

@@ -54,7 +54,9 @@ public abstract class GrpcStream {
         } else if (partialSize > 0) {
             append(bytes, offset, length);
             int consumed = messages(partial, 0, partialSize);
-            keepRest(partial, consumed, partialSize - consumed);
+            if (consumed > 0) { // else a long message would be copied onto itself for each of its frames
+                keepRest(partial, consumed, partialSize - consumed);
+            }
         } else {
             int consumed = messages(bytes, offset, length);
             keepRest(bytes, offset + consumed, length - consumed);

@@ -1,3 +1,4 @@
+<!-- For the member in the process of JMH or a test. Left to itself Logback prints every HTTP/2 frame, and that would be measured. -->
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>

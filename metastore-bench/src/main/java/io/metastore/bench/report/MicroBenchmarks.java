@@ -116,15 +116,6 @@ final class MicroBenchmarks {
                         : Optional.empty());
     }
 
-    /** Mean time of an operation, in microseconds. */
-    static Optional<Double> meanMicros(Recording recording, String row) {
-        return result(recording, row)
-                .map(result -> Recording.asMap(result.getOrDefault("primaryMetric", Map.of())))
-                .flatMap(metric -> metric.get("score") instanceof Number score
-                        ? Optional.of(score.doubleValue())
-                        : Optional.empty());
-    }
-
     static String whyNot(Recording recording) {
         return recording.object(KEY + "-why").map(Object::toString).orElse("JMH was not run");
     }

@@ -23,9 +23,11 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.MutableDBOptions;
+import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
@@ -43,6 +45,8 @@ final class RocksDatabase implements AutoCloseable {
     private static final int MAX_SHARD_BITS = 6;
     /** Of a write buffer, for its filter: ten bits a key where a record takes 64 bytes, and hardly any takes less. */
     private static final double BUFFER_FILTER_SHARE = 0.02;
+    /** So many deletions among twice as many neighbouring records of a file have it merged into those below. */
+    private static final long DENSE_DELETIONS = 8192;
 
     private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
@@ -227,9 +231,25 @@ final class RocksDatabase implements AutoCloseable {
         return options;
     }
 
+    /**
+     * A cursor walks over deleted records until their files are merged, and left to the sizes of levels that may be never. RocksDB's
+     * Java binding has this setting only in {@link Options}, so a copy is returned and {@code family} is closed.
+     */
+    private static ColumnFamilyOptions droppingDeletions(ColumnFamilyOptions family) {
+        try (family;
+                DBOptions unused = new DBOptions();
+                Options both = new Options(unused, family);
+                var collector = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                        2 * DENSE_DELETIONS, DENSE_DELETIONS, 0)) {
+            both.setTablePropertiesCollectorFactory(List.of(collector));
+            return new ColumnFamilyOptions(both);
+        }
+    }
+
     private static ColumnFamilyOptions familyOptions(
             ColumnFamilyOptions options, EngineConfig config, BlockBasedTableConfig table) {
-        return options.setTableFormatConfig(table)
+        return droppingDeletions(options)
+                .setTableFormatConfig(table)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setForceConsistencyChecks(true)
                 .setWriteBufferSize(Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3)))

@@ -20,6 +20,8 @@ public final class Compactor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
     /** For what is under way: a slice, or a hash. */
     private static final long CLOSE_MILLIS = 30_000;
+    /** Erased records that are worth a flush: the engine drops them from files only, and until then each walk passes over them. */
+    private static final long MANY_ERASED = 20_000;
 
     /** A compaction to do: from one compact revision (-1: none) to the next. */
     record Job(long from, long to, boolean hashed) {}
@@ -174,6 +176,9 @@ public final class Compactor implements AutoCloseable {
             isDone = slice(erasure);
         }
         observer.finished(System.nanoTime() - start, erasure.erased());
+        if (erasure.erased() >= MANY_ERASED) {
+            store.engine().flush();
+        }
         finish(job, hash);
         LOG.info("compaction finished revision={} erased={}", job.to(), erasure.erased());
         return true;

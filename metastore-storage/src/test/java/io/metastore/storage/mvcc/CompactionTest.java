@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
+import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.engine.RocksEngine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -54,6 +57,28 @@ class CompactionTest {
         store.erase();
         assertThat(revisions()).containsExactly("4.0");
         assertThat(keys()).containsExactly("b");
+    }
+
+    @Test
+    void manyErasedRecordsLeaveTheFilesWithoutFurtherWrites(@TempDir Path directory) throws InterruptedException {
+        try (KvEngine rocks = RocksEngine.open(directory.resolve("state"), EngineConfig.DEFAULT)) {
+            store = new StoreFixture(rocks, MvccConfig.DEFAULT);
+            for (int i = 0; i < 30_000; i++) {
+                store.put("a" + i, UUID.randomUUID().toString());
+            }
+            rocks.flush();
+            long filled = rocks.bytesUsed();
+            store.deleteRange("a", "b");
+            store.compact(store.put("b", "stays"));
+            store.erase();
+
+            while (rocks.bytesUsed() > filled / 10) {
+                Thread.sleep(10); // the class's timeout fails it
+            }
+            store.reopen();
+            assertThat(store.get("b", 0).getCount()).isOne();
+            store.mvcc.close();
+        }
     }
 
     @Test

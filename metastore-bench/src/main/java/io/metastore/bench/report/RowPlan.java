@@ -67,7 +67,7 @@ record RowPlan(String id, String arguments, int rounds) {
         rows.add(new RowPlan("w1-100", "W1 --workers=100 --ops=" + pairs, profile.curveRounds()));
         String sustained = seconds(profile.sustainedSeconds());
         rows.add(new RowPlan("w2", "W2 --workers=20" + sustained, rounds));
-        rows.add(new RowPlan("w2-rate", "W2 --workers=20 --rate=2000" + sustained, 1));
+        rows.add(new RowPlan("w2-rate", "W2 --workers=20 --rate=2000" + sustained, profile.curveRounds()));
         for (String mode : List.of("exact", "capped", "ratio")) {
             rows.add(new RowPlan(
                     "w3-" + mode, "W3 --workers=30 --mode=" + mode + seconds(profile.mixedSeconds()), rounds));

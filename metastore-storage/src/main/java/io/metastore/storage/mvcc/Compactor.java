@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import io.metastore.storage.engine.EngineException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -175,10 +176,10 @@ public final class Compactor implements AutoCloseable {
             }
             isDone = slice(erasure);
         }
-        observer.finished(System.nanoTime() - start, erasure.erased());
-        if (erasure.erased() >= MANY_ERASED) {
-            store.engine().flush();
+        if (erasure.erased() >= MANY_ERASED && pause(job)) {
+            flush();
         }
+        observer.finished(System.nanoTime() - start, erasure.erased());
         finish(job, hash);
         LOG.info("compaction finished revision={} erased={}", job.to(), erasure.erased());
         return true;
@@ -189,6 +190,15 @@ public final class Compactor implements AutoCloseable {
         boolean isDone = erasure.slice();
         observer.slice(System.nanoTime() - start);
         return isDone;
+    }
+
+    /** Only speed depends on it, so a disk that is full for a moment must not end compacting. */
+    private void flush() {
+        try {
+            store.engine().flush();
+        } catch (EngineException failure) {
+            LOG.warn("erased records stay in the engine until its next flush", failure);
+        }
     }
 
     /** What the hash needs is there only until the erasing begins. */

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineConfig;
+import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.engine.RocksEngine;
@@ -18,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +81,25 @@ class CompactionTest {
             assertThat(store.get("b", 0).getCount()).isOne();
             store.mvcc.close();
         }
+    }
+
+    @Test
+    void aLargeCompactionFinishesThoughItsFlushFails() {
+        InterruptedEngine full = new InterruptedEngine(engine);
+        store = new StoreFixture(full, MvccConfig.DEFAULT);
+        for (int i = 0; i < 30_000; i++) {
+            store.put("a", "1");
+        }
+        AtomicInteger flushes = new AtomicInteger();
+        full.beforeFlush = () -> {
+            flushes.incrementAndGet();
+            throw new EngineException("no space left");
+        };
+        store.compact(30_000);
+        store.erase();
+
+        assertThat(flushes).hasValue(1);
+        assertThat(store.mvcc.compactor().erased(30_000)).isCompleted();
     }
 
     @Test

@@ -21,6 +21,7 @@ final class InterruptedEngine implements KvEngine {
     /** Before the stored counts of keys are read. */
     Runnable beforeCounting = () -> {};
 
+    Runnable beforeFlush = () -> {};
     Runnable beforeWrite = () -> {};
     /** When a batch is written, and nobody has been told. */
     Runnable afterWrite = () -> {};
@@ -78,6 +79,7 @@ final class InterruptedEngine implements KvEngine {
 
     @Override
     public void flush() {
+        beforeFlush.run();
         delegate.flush();
     }
 

@@ -37,8 +37,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three members are stopped and started one after the other while clients read and write. How many keys there are is said by
- * {@code -Drestart.keys}.
+ * Restarts three members in turn while clients read and write. {@code -Drestart.keys} sets the number of keys. With {@code
+ * -Drestart.from}, the launcher of an earlier release, the cluster starts on that release and each restart is an upgrade.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class RollingRestartIT {
@@ -60,7 +60,9 @@ class RollingRestartIT {
     @Test
     void clientsGoOnWhileMembersRestartInTurn(@TempDir Path directory) throws Exception {
         Program program = Binaries.metastore();
-        try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
+        String release = System.getProperty("restart.from");
+        Program initial = release == null ? program : Program.of(Binaries.OURS, Path.of(release));
+        try (ProcessCluster cluster = new ProcessCluster(initial, directory, 3).start()) {
             fill(cluster.member(0));
             List<Thread> clients = new ArrayList<>();
             for (int i = 0; i < CLIENTS; i++) {
@@ -75,7 +77,7 @@ class RollingRestartIT {
                     assertThat(member.stop()).isEqualTo(143);
                     awaitAnswers(200);
                     long started = System.nanoTime();
-                    member.start();
+                    member.runBy(program).start();
                     System.out.printf(
                             "%s serves %d keys again after %.1f s%n",
                             member.memberName(), KEYS, (System.nanoTime() - started) / 1e9);

@@ -58,7 +58,6 @@
     <junit.version>5.13.4</junit.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.18</logback.version>
-    <logstash-encoder.version>8.1</logstash-encoder.version>
     <maven.compiler.release>17</maven.compiler.release>
     <micrometer.version>1.17.2</micrometer.version>
     <!-- The newest release whose epoll libraries are on Central; those of another release do not serve its classes. -->
@@ -70,8 +69,12 @@
     <proto-google-common.version>2.81.0</proto-google-common.version>
     <protobuf.version>4.36.2</protobuf.version>
     <rocksdb.version>11.8.1</rocksdb.version>
+    <!-- The seed of the randomized unit tests, fixed so that a build is repeatable. -->
+    <seed>7</seed>
     <slf4j.version>2.0.19</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
+    <!-- The default build checks the packaged server with these; the integration profile runs all. -->
+    <test.itIncludes>**/JetcdContractIT.java,**/LauncherIT.java</test.itIncludes>
     <!-- Tagged tests that take minutes run by profile only. -->
     <test.excludedGroups>slow</test.excludedGroups>
     <!--
@@ -89,6 +92,8 @@
     <!-- Counting which branches were taken slows every test. With false, "verify" reports them in target/site/jacoco. -->
     <jacoco.skip>true</jacoco.skip>
     <test.itHeap>1g</test.itHeap>
+    <!-- True skips the AOT/CDS training run of the distribution, which takes about 20 s. -->
+    <training.skip>false</training.skip>
     <xchart.version>4.0.3</xchart.version>
   </properties>
 
@@ -237,12 +242,6 @@
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
       </dependency>
-      <dependency>
-        <groupId>net.logstash.logback</groupId>
-        <artifactId>logstash-logback-encoder</artifactId>
-        <version>${logstash-encoder.version}</version>
-      </dependency>
-      <!-- Reads the recorded figures of a performance report again. -->
       <dependency>
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
@@ -446,6 +445,9 @@
             <!-- Lincheck looks into comparators. Jazzer's hooks would stay in the classes of all tests that follow. -->
             <argLine>@{argLine} -ea -Xmx1g ${test.compiler} ${test.collector} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
             <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
+            <systemPropertyVariables>
+              <seed>${seed}</seed>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -457,6 +459,9 @@
             <excludedGroups>${test.excludedGroups}</excludedGroups>
             <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.compiler} -Dmetastore.java.opts=${test.compiler}</argLine>
             <forkedProcessTimeoutInSeconds>${test.itSeconds}</forkedProcessTimeoutInSeconds>
+            <includes>
+              <include>${test.itIncludes}</include>
+            </includes>
             <trimStackTrace>false</trimStackTrace>
             <!-- Two classes at a time: they mostly wait for processes. A class that measures how others are served says @Isolated. -->
             <properties>
@@ -568,6 +573,35 @@
     </plugins>
   </build>
   <profiles>
+    <profile>
+      <!-- The shortest way to a running server: no tests, no linters and no training run. -->
+      <id>quick</id>
+      <properties>
+        <compiler.checks>-XDunchecked</compiler.checks>
+        <compiler.warnings>-Xlint:none</compiler.warnings>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.test.skip>true</maven.test.skip>
+        <training.skip>true</training.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- All integration tests instead of the unit tests: server processes, faults and comparisons with a real etcd. -->
+      <id>integration</id>
+      <properties>
+        <test.itIncludes>**/*IT.java</test.itIncludes>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- While trying something out: compiles without the checks of Error Prone, which take most of that time. -->
       <id>fast</id>

@@ -14,8 +14,6 @@
 
   <properties>
     <dist.directory>${project.build.directory}/metastore</dist.directory>
-    <!-- true: packages without learning what makes starts faster, some twenty seconds sooner. -->
-    <training.skip>false</training.skip>
   </properties>
 
   <dependencies>
@@ -388,6 +386,7 @@
       <id>compat</id>
       <properties>
         <test.excludedGroups>slow</test.excludedGroups>
+        <test.itIncludes>**/*IT.java</test.itIncludes>
       </properties>
     </profile>
     <!-- And those that take minutes each. -->
@@ -400,6 +399,7 @@
       </activation>
       <properties>
         <test.excludedGroups>nothing</test.excludedGroups>
+        <test.itIncludes>**/*IT.java</test.itIncludes>
         <test.compiler/>
       </properties>
     </profile>

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,8 +38,13 @@ class GatewayIT {
     @TempDir
     Path directory;
 
+    @AutoClose
     private ProcessMember etcd;
+
+    @AutoClose
     private ProcessMember ours;
+
+    @AutoClose
     private GatewayPair gateways;
 
     @BeforeEach
@@ -48,13 +53,6 @@ class GatewayIT {
         etcd = new ProcessMember(Binaries.etcd().withFlags(FLAGS), directory.resolve("etcd")).start();
         ours = new ProcessMember(Binaries.metastore().withFlags(FLAGS), directory.resolve("ours")).start();
         gateways = new GatewayPair(etcd.endpoint(), ours.endpoint());
-    }
-
-    @AfterEach
-    void stop() throws IOException {
-        gateways.close();
-        ours.close();
-        etcd.close();
     }
 
     @Test

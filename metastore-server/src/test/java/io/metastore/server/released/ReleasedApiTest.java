@@ -1,0 +1,58 @@
+package io.metastore.server.released;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Test;
+
+class ReleasedApiTest {
+    @Test
+    void everyReleasedTypeAndMemberStillExists() throws IOException {
+        try (InputStream in = new GZIPInputStream(getClass().getResourceAsStream("/released/api.txt.gz"))) {
+            List<String> released = new String(in.readAllBytes(), UTF_8).lines().toList();
+
+            assertThat(released.size()).isGreaterThan(10_000);
+            assertThat(broken(released))
+                    .as("released API that was removed or changed")
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void reportsRemovedTypesChangedMembersAndNewAbstractMethods() {
+        List<String> facts = List.of(
+                "io.metastore.raft.Removed is a class",
+                "io.metastore.server.MetaStoreServer public void close(int)",
+                "io.metastore.server.MetaStoreServer public static void close()",
+                "io.metastore.raft.FatalHandler is extended by implementing []",
+                ReleasedApiTest.class.getName() + " is a class");
+
+        assertThat(broken(facts)).isEqualTo(facts);
+    }
+
+    private static List<String> broken(List<String> released) {
+        Map<String, Set<String>> current = new HashMap<>();
+        return released.stream()
+                .filter(line -> {
+                    String[] typeAndFact = line.split(" ", 2);
+                    return !current.computeIfAbsent(typeAndFact[0], ReleasedApiTest::factsOf)
+                            .contains(typeAndFact[1]);
+                })
+                .toList();
+    }
+
+    private static Set<String> factsOf(String type) {
+        try {
+            return ApiSignatures.of(ApiSignatures.load(type));
+        } catch (ClassNotFoundException removed) {
+            return Set.of();
+        }
+    }
+}

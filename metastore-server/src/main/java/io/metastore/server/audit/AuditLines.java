@@ -148,17 +148,10 @@ final class AuditLines implements AutoCloseable {
                 .raw("Z\"");
     }
 
-    /**
-     * To be called every so often: lines are held until then.
-     *
-     * @param piecemeal whether the file is to take them at once, and not gather more
-     */
-    void handOnIfMany(boolean piecemeal) throws IOException {
+    /** Writes the buffered lines if there are enough of them. */
+    void handOnIfMany() throws IOException {
         if (lines.size() >= TOGETHER_BYTES) {
             handOn();
-            if (piecemeal) {
-                file.flush();
-            }
         }
     }
 

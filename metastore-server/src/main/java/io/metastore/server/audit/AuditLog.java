@@ -1,7 +1,6 @@
 package io.metastore.server.audit;
 
 import io.metastore.server.config.AuditConfig;
-import io.metastore.server.files.LargeWrites;
 import io.metastore.server.files.RotatingFile;
 import io.netty.util.concurrent.FastThreadLocal;
 import java.io.IOException;
@@ -48,10 +47,7 @@ public final class AuditLog implements AutoCloseable {
      */
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
 
-    /**
-     * All that comes between two looks at full load, so that no small rest is left. Single pages cost a processor four times as
-     * much.
-     */
+    /** The most lines in one batch: about one polling interval at full load. */
     private static final int LINES_TOGETHER = 20_000;
 
     /** Enough for the notes of most. */
@@ -110,8 +106,7 @@ public final class AuditLog implements AutoCloseable {
     public static AuditLog start(AuditConfig config, ThreadFactory threads, Supplier<@Nullable Executor> endOfTurn)
             throws IOException {
         Path file = config.file().toAbsolutePath();
-        ByteBuffer gathered = LargeWrites.newBuffer();
-        Target target = () -> RotatingFile.open(file, config.rotation(), gathered);
+        Target target = () -> RotatingFile.open(file, config.rotation());
         AuditLog log = new AuditLog(target, InstantSource.system(), threads, endOfTurn);
         log.out = new AuditLines(openFirst(file, target));
         log.toPipe = !Files.isRegularFile(file);
@@ -258,21 +253,13 @@ public final class AuditLog implements AutoCloseable {
     /** Some pages, and before them what there is to say about lost lines. False if there was nothing to write. */
     private boolean writeNext() {
         long lostNow = lost.sum();
-        boolean piecemeal = isPiecemeal();
-        List<AuditPage> next = nextPages(piecemeal ? 1 : LINES_TOGETHER);
+        // After a failure, try one page: another failure then loses as few lines as possible.
+        List<AuditPage> next = nextPages(retryAt != 0 ? 1 : LINES_TOGETHER);
         if (next.isEmpty() && lostNow == toldLost) {
             return false;
         }
-        write(next, piecemeal, lostNow);
+        write(next, lostNow);
         return true;
-    }
-
-    /**
-     * Many pages are written together, and past the system's cache. One alone goes through it: after a failure, so that another one
-     * costs no more lines than it must; and when the writer is far behind, as the cache takes pages even while the disk is busy.
-     */
-    private boolean isPiecemeal() {
-        return retryAt != 0 || pages.isHalfTaken();
     }
 
     /** As many as it takes to have so many lines, if there are. */
@@ -287,7 +274,7 @@ public final class AuditLog implements AutoCloseable {
         return next;
     }
 
-    private void write(List<AuditPage> next, boolean piecemeal, long lostNow) {
+    private void write(List<AuditPage> next, long lostNow) {
         int count = next.stream().mapToInt(AuditPage::count).sum();
         try {
             AuditLines lines = out;
@@ -304,7 +291,7 @@ public final class AuditLog implements AutoCloseable {
                 toldLost = lostNow;
             }
             for (AuditPage page : next) {
-                page.writeTo(lines, piecemeal);
+                page.writeTo(lines);
             }
             lines.flush();
             written.add(count);

@@ -48,14 +48,14 @@ final class AuditPage {
     }
 
     /** Has a line made of each call, and {@linkplain AuditLines#handOnIfMany handed on}. */
-    void writeTo(AuditLines lines, boolean piecemeal) throws IOException {
+    void writeTo(AuditLines lines) throws IOException {
         int next = 0;
         while (next < copies.size()) {
             lines.answered(copies.fixed64At(next), copies.fixed64At(next + Long.BYTES));
             int from = next + HEAD_BYTES;
             next = from + copies.countAt(next + 2 * Long.BYTES);
             AuditNotes.read(copies, from, next, lines);
-            lines.handOnIfMany(piecemeal);
+            lines.handOnIfMany();
         }
     }
 

@@ -89,11 +89,6 @@ final class AuditPages {
         return true;
     }
 
-    /** Whether half of the room is taken, by what is collected too. */
-    boolean isHalfTaken() {
-        return bytes.get() >= maxBytes / 2;
-    }
-
     /** Gives the writer all pages that nobody has in hand. */
     void collect(Collection<AuditPage> pages) {
         // A thread's page in its place was begun after those that it left with the full ones.

@@ -4,7 +4,6 @@ import io.metastore.server.config.LogRotation;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
@@ -46,21 +45,18 @@ public final class RotatingFile extends OutputStream {
     private final LogRotation rotation;
     private final InstantSource clock;
     private final ZoneId zone;
-    private final @Nullable ByteBuffer gathered;
     private final boolean regular;
     private OutputStream out;
     private long bytes;
     private @Nullable Thread tidying;
 
-    private RotatingFile(Path file, LogRotation rotation, InstantSource clock, @Nullable ByteBuffer gathered)
-            throws IOException {
+    private RotatingFile(Path file, LogRotation rotation, InstantSource clock) throws IOException {
         this.file = file.toAbsolutePath();
         this.rotation = rotation;
         this.clock = clock;
         this.zone = rotation.localTime() ? ZoneId.systemDefault() : ZoneOffset.UTC;
-        this.gathered = gathered;
         this.regular = !Files.exists(file) || Files.isRegularFile(file);
-        this.out = regular ? appending(file, OWNER_ONLY, gathered) : pipe(file);
+        this.out = regular ? appending(file, OWNER_ONLY) : pipe(file);
         this.bytes = regular ? Files.size(file) : 0;
     }
 
@@ -79,12 +75,6 @@ public final class RotatingFile extends OutputStream {
         return Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
-    private static OutputStream appending(Path file, Set<PosixFilePermission> mode, @Nullable ByteBuffer gathered)
-            throws IOException {
-        OutputStream cached = appending(file, mode);
-        return gathered == null ? cached : LargeWrites.to(file, cached, gathered);
-    }
-
     /** Opened for reading too, because that waits for nobody on the other end; and a write that waits can be interrupted. */
     private static OutputStream pipe(Path file) throws IOException {
         return Channels.newOutputStream(Files.newByteChannel(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
@@ -99,21 +89,11 @@ public final class RotatingFile extends OutputStream {
     }
 
     public static RotatingFile open(Path file, LogRotation rotation) throws IOException {
-        return open(file, rotation, InstantSource.system(), null);
+        return open(file, rotation, InstantSource.system());
     }
 
-    /**
-     * For much that comes between two flushes: it is written together.
-     *
-     * @param gathered of {@link LargeWrites#newBuffer}, used by no other open file
-     */
-    public static RotatingFile open(Path file, LogRotation rotation, ByteBuffer gathered) throws IOException {
-        return open(file, rotation, InstantSource.system(), gathered);
-    }
-
-    static RotatingFile open(Path file, LogRotation rotation, InstantSource clock, @Nullable ByteBuffer gathered)
-            throws IOException {
-        return new RotatingFile(file, rotation, clock, gathered);
+    static RotatingFile open(Path file, LogRotation rotation, InstantSource clock) throws IOException {
+        return new RotatingFile(file, rotation, clock);
     }
 
     @Override
@@ -146,7 +126,7 @@ public final class RotatingFile extends OutputStream {
             }
         }
         // Of two rotations in one millisecond the second only goes on with the file it has.
-        OutputStream next = appending(file, mode, gathered);
+        OutputStream next = appending(file, mode);
         out.close();
         out = next;
         bytes = Files.size(file);

@@ -90,12 +90,6 @@ class AuditLogTest {
         private final CountDownLatch reached = new CountDownLatch(1);
         private final CountDownLatch free = new CountDownLatch(1);
         private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
-        private final AtomicInteger flushes = new AtomicInteger();
-
-        @Override
-        public void flush() {
-            flushes.incrementAndGet();
-        }
 
         @Override
         public void write(int octet) throws IOException {
@@ -139,9 +133,6 @@ class AuditLogTest {
                     PATIENCE, () -> "the rest is written", () -> log.writtenLines() + lost == MORE_THAN_FIT + 1);
             assertThat(disk.taken()).contains("\"lost\":" + lost + "}");
             assertThat(log.lostLines()).isEqualTo(lost);
-            assertThat(disk.flushes.get())
-                    .as("pages go one by one as long as the writer is far behind")
-                    .isGreaterThan(100);
         }
     }
 

@@ -27,7 +27,7 @@ class RotatingFileTest {
     private Instant now = Instant.parse("2026-01-31T10:00:00Z");
 
     private RotatingFile open(LogRotation rotation) throws IOException {
-        return RotatingFile.open(directory.resolve("etcd.log"), rotation, () -> now, null);
+        return RotatingFile.open(directory.resolve("etcd.log"), rotation, () -> now);
     }
 
     private List<String> names() throws IOException {
@@ -101,8 +101,7 @@ class RotatingFileTest {
     void linesThatAreWrittenTogetherAreWholeInTheirFiles() throws Exception {
         LogRotation rotation = new LogRotation(500_000, 0, 0, false, false);
         StringBuilder lines = new StringBuilder();
-        try (RotatingFile file =
-                RotatingFile.open(directory.resolve("etcd.log"), rotation, () -> now, LargeWrites.newBuffer())) {
+        try (RotatingFile file = open(rotation)) {
             for (int i = 0; i < 20; i++) {
                 String line = i + "-".repeat(60_000) + "\n";
                 write(file, line);

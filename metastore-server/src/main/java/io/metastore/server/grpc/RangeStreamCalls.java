@@ -1,5 +1,7 @@
 package io.metastore.server.grpc;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -24,7 +26,6 @@ import io.metastore.storage.state.TxnChecks;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,19 +49,16 @@ final class RangeStreamCalls {
     private final Executor readers;
     private final Headers headers;
     private final Access access;
-    private final LearnerCheck check;
+    private final CallChecks checks;
     private final LeaderMonitor leader;
     private final int targetBytes;
-    private final int maxMessageBytes;
     private final ReplyBudget budget;
     private final CallCounters counters;
     private final ClientVersionHeader version;
     private final @Nullable Auditor audit;
 
     /**
-     * @param learner whether this member is one, which serves no streams
      * @param targetBytes the size that parts grow and shrink towards; a part is between half and twice of it
-     * @param maxMessageBytes largest request message
      * @param budget for parts on their way out; a stream whose next does not fit ends
      * @param audit null if there is none
      */
@@ -70,10 +68,9 @@ final class RangeStreamCalls {
             Executor readers,
             Headers headers,
             Access access,
-            BooleanSupplier learner,
+            CallChecks checks,
             LeaderMonitor leader,
             int targetBytes,
-            int maxMessageBytes,
             ReplyBudget budget,
             CallMetrics metrics,
             @Nullable Auditor audit) {
@@ -85,10 +82,9 @@ final class RangeStreamCalls {
         this.readers = readers;
         this.headers = headers;
         this.access = access;
-        this.check = new LearnerCheck(learner, leader);
+        this.checks = checks;
         this.leader = leader;
         this.targetBytes = targetBytes;
-        this.maxMessageBytes = maxMessageBytes;
         this.budget = budget;
     }
 
@@ -157,17 +153,16 @@ final class RangeStreamCalls {
                 end(Status.INTERNAL.withDescription("a range stream takes exactly one request message"));
                 return;
             }
-            if (received.bytes() > maxMessageBytes) {
-                end(Replies.tooLarge(received.bytes(), maxMessageBytes));
+            Status rejection = checks.check(DESCRIPTOR, metadata, received);
+            if (rejection != null) {
+                end(rejection);
                 return;
             }
-            RangeRequest whole = received.message();
-            if (whole == null) {
-                end(received.why());
-                return;
+            RangeRequest whole = requireNonNull(received.message());
+            if (CallChecks.needsLeader(metadata)) {
+                leader.watch(this);
             }
             try {
-                requireService();
                 TxnChecks.check(whole);
                 RangeQuery checked = RangeQuery.fromRequest(whole);
                 if (!checked.isKeyOrdered()) {
@@ -196,16 +191,6 @@ final class RangeStreamCalls {
                 }
             } catch (RuntimeException failure) {
                 end(Replies.statusOf(failure));
-            }
-        }
-
-        private void requireService() {
-            EtcdError refusal = check.refusal(DESCRIPTOR, metadata);
-            if (refusal != null) {
-                throw refusal.exception();
-            }
-            if (LearnerCheck.needsLeader(metadata)) {
-                leader.watch(this);
             }
         }
 

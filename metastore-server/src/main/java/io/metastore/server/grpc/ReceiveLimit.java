@@ -16,15 +16,12 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Refuses request messages that etcd does not take in, too large ones and what is no message, for services that do not do so
- * themselves ({@link Request}).
- */
+/** Applies {@link CallChecks#checkMessage} to services that use generated stubs. */
 final class ReceiveLimit implements ServerInterceptor {
-    private final int maxMessageBytes;
+    private final CallChecks checks;
 
-    ReceiveLimit(int maxMessageBytes) {
-        this.maxMessageBytes = maxMessageBytes;
+    ReceiveLimit(CallChecks checks) {
+        this.checks = checks;
     }
 
     /** Stands in the place of a request that could not be read. To all who hand requests on they are no more than objects. */
@@ -83,11 +80,12 @@ final class ReceiveLimit implements ServerInterceptor {
 
             @Override
             public void onMessage(Q message) {
-                int bytes = message instanceof MessageLite known ? known.getSerializedSize() : 0;
-                if (bytes > maxMessageBytes) {
-                    refuse(Replies.tooLarge(bytes, maxMessageBytes));
-                } else if (message instanceof Unreadable unreadable) {
-                    refuse(unreadable.why());
+                Status rejection = checks.checkMessage(
+                        message instanceof MessageLite parsed
+                                ? new Request<>(parsed, null, parsed.getSerializedSize())
+                                : new Request<>(null, ((Unreadable) message).why(), 0));
+                if (rejection != null) {
+                    refuse(rejection);
                 }
                 if (!refused) {
                     super.onMessage(message);

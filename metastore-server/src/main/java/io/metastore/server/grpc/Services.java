@@ -97,29 +97,29 @@ public final class Services {
         CallMetrics calls = parts.observers().calls();
         Auditor audit = parts.observers().audit();
         CountedCalls counted = new CountedCalls(calls, parts.observers().slow());
-        ReceiveLimit limit = new ReceiveLimit(maxMessageBytes(parts.config()));
+        CallChecks checks = new CallChecks(parts.learner(), parts.leader(), maxMessageBytes(parts.config()));
+        ReceiveLimit limit = new ReceiveLimit(checks);
         // The last interceptor is called first.
         ServerInterceptor[] outer = audit == null
                 ? new ServerInterceptor[] {limit, counted}
                 : new ServerInterceptor[] {limit, new AuditedCalls(audit), counted};
-        LearnerCheck learnerCheck = new LearnerCheck(parts.learner(), parts.leader());
-        AccessCheck check = new AccessCheck(parts.access(), false);
-        AccessCheck checkAndHandOn = new AccessCheck(parts.access(), true);
+        AccessCheck access = new AccessCheck(parts.access(), false);
+        AccessCheck accessWithCredentials = new AccessCheck(parts.access(), true);
 
         List<ServerServiceDefinition> services = new ArrayList<>();
         others.forEach(service -> services.add(ServerInterceptors.intercept(service, counted)));
-        services.add(kvService(parts).definition());
+        services.add(kvService(parts, checks).definition());
         List<ServerServiceDefinition> usual = new ArrayList<>();
         for (BindableService service : List.of(leaseService(parts), maintenanceService(parts), authService(parts))) {
-            usual.add(ServerInterceptors.intercept(service, check, learnerCheck));
+            usual.add(ServerInterceptors.intercept(service, access, checks));
         }
-        usual.add(ServerInterceptors.intercept(new HealthService(), check, learnerCheck));
+        usual.add(ServerInterceptors.intercept(new HealthService(), access, checks));
         if (parts.config().reflection()) {
-            usual.add(ServerInterceptors.intercept(ProtoReflectionServiceV1.newInstance(), check));
+            usual.add(ServerInterceptors.intercept(ProtoReflectionServiceV1.newInstance(), access));
         }
         for (BindableService service :
                 List.of(clusterService(parts), new LockService(parts.self()), new ElectionService(parts.self()))) {
-            usual.add(ServerInterceptors.intercept(service, checkAndHandOn, learnerCheck));
+            usual.add(ServerInterceptors.intercept(service, accessWithCredentials, checks));
         }
         usual.forEach(service -> services.add(ReceiveLimit.takingAll(ServerInterceptors.intercept(service, outer))));
         if (parts.tokens() instanceof SimpleTokens) {
@@ -133,30 +133,22 @@ public final class Services {
         return services;
     }
 
-    private static KvService kvService(Parts parts) {
+    private static KvService kvService(Parts parts, CallChecks checks) {
         ServerConfig config = parts.config();
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
         Executor readers = parts.pools().readers();
         ReplyBudget budget = new ReplyBudget(parts.answerBytes());
-        UnaryCalls calls = new UnaryCalls(
-                parts.leader()::leaderKnown,
-                parts.learner(),
-                maxMessageBytes(config),
-                budget,
-                observers.calls(),
-                observers.slow(),
-                observers.audit());
+        UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
                 parts.gate(),
                 readers,
                 parts.headers(),
                 parts.access(),
-                parts.learner(),
+                checks,
                 parts.leader(),
                 config.maxRequestBytes(),
-                maxMessageBytes(config),
                 budget,
                 observers.calls(),
                 observers.audit());

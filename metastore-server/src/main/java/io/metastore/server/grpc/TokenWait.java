@@ -59,7 +59,7 @@ final class TokenWait implements ServerInterceptor {
     /** Some methods are open to all, and who needs a leader is told at once that there is none. */
     private boolean isAnsweredWithoutIt(ServerCall<?, ?> call, Metadata headers) {
         return AccessRule.of(call.getMethodDescriptor().getFullMethodName()) == AccessRule.OPEN
-                || (LearnerCheck.needsLeader(headers) && !leader.leaderKnown());
+                || (CallChecks.needsLeader(headers) && !leader.leaderKnown());
     }
 
     /**

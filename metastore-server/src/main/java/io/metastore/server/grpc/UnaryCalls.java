@@ -1,5 +1,7 @@
 package io.metastore.server.grpc;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.MessageLite;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -8,7 +10,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.audit.AuditRecord;
 import io.metastore.server.audit.Origin;
 import io.metastore.server.metrics.CallCounters;
@@ -18,7 +19,6 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +26,7 @@ import org.jspecify.annotations.Nullable;
  * allows: the hot methods go through here.
  */
 final class UnaryCalls {
-    static final Metadata.Key<String> HAS_LEADER = Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
-
-    private final BooleanSupplier leaderKnown;
-    private final BooleanSupplier learner;
-    private final int maxMessageBytes;
+    private final CallChecks checks;
     private final ReplyBudget budget;
     private final CallMetrics metrics;
     private final SlowCalls slow;
@@ -38,27 +34,16 @@ final class UnaryCalls {
     private final ClientVersionHeader version;
 
     /**
-     * @param learner whether this member is one, which serves serializable reads only
-     * @param maxMessageBytes largest request message; a larger one is refused with grpc-go's text
      * @param budget for answers on their way out; one that does not fit is refused
      * @param audit null if there is none
      */
-    UnaryCalls(
-            BooleanSupplier leaderKnown,
-            BooleanSupplier learner,
-            int maxMessageBytes,
-            ReplyBudget budget,
-            CallMetrics metrics,
-            SlowCalls slow,
-            @Nullable Auditor audit) {
+    UnaryCalls(CallChecks checks, ReplyBudget budget, CallMetrics metrics, SlowCalls slow, @Nullable Auditor audit) {
         this.metrics = metrics;
         this.slow = slow;
         this.audit = audit;
         this.version = new ClientVersionHeader(metrics.clients());
         this.budget = budget;
-        this.learner = learner;
-        this.leaderKnown = leaderKnown;
-        this.maxMessageBytes = maxMessageBytes;
+        this.checks = checks;
     }
 
     /** The caller's side of one call: answer or failure, once, on any thread. */
@@ -254,24 +239,18 @@ final class UnaryCalls {
                 close(Status.INTERNAL.withDescription("a unary call takes exactly one request message"));
                 return;
             }
-            if (whole.bytes() > maxMessageBytes) {
-                close(Replies.tooLarge(whole.bytes(), maxMessageBytes));
+            Status rejection = checks.checkMessage(whole);
+            if (rejection != null) {
+                close(rejection);
                 return;
             }
-            Q message = whole.message();
-            if (message == null) {
-                close(whole.why());
-                return;
-            }
+            Q message = requireNonNull(whole.message());
             if (record != null) {
                 record.request(message);
             }
-            if (learner.getAsBoolean() && !(message instanceof RangeRequest range && range.getSerializable())) {
-                close(EtcdError.NOT_SUPPORTED_FOR_LEARNER.status());
-                return;
-            }
-            if (!leaderKnown.getAsBoolean() && LearnerCheck.needsLeader(headers)) {
-                close(EtcdError.NO_LEADER.status());
+            rejection = checks.checkCall(call.getMethodDescriptor(), headers, message);
+            if (rejection != null) {
+                close(rejection);
                 return;
             }
             Answer its = new Answer(call, headers, whole, UnaryCalls.this, counters, start, record);

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
@@ -26,7 +27,7 @@ public final class WatchService implements AutoCloseable {
             .build();
 
     private final Parts parts;
-    private final LearnerCheck check;
+    private final CallChecks checks;
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
 
     /**
@@ -51,7 +52,7 @@ public final class WatchService implements AutoCloseable {
 
     public WatchService(Parts parts) {
         this.parts = parts;
-        this.check = new LearnerCheck(parts.learner(), parts.leader());
+        this.checks = new CallChecks(parts.learner(), parts.leader(), parts.maxMessageBytes());
     }
 
     public ServerServiceDefinition definition() {
@@ -68,28 +69,29 @@ public final class WatchService implements AutoCloseable {
             ServerCall<Request<WatchRequest>, Reply> call, Metadata metadata) {
         Auditor auditor = parts.audit();
         WatchAudit audit = auditor == null ? null : new WatchAudit(auditor, call, metadata);
-        EtcdError refusal = check.refusal(WATCH, metadata);
+        Status refusal = checks.checkCall(WATCH, metadata, null);
         if (refusal != null) {
             return refuse(call, refusal, audit);
         }
         LoopContext loop = LoopContext.current();
         WatchStream stream = new WatchStream(
                 parts,
+                checks,
                 call,
                 loop == null ? parts.shared() : loop,
                 parts.access().guard(call, metadata),
                 audit,
                 streams::remove);
         streams.add(stream);
-        stream.open(LearnerCheck.needsLeader(metadata));
+        stream.open(CallChecks.needsLeader(metadata));
         return stream;
     }
 
     private static ServerCall.Listener<Request<WatchRequest>> refuse(
-            ServerCall<Request<WatchRequest>, Reply> call, EtcdError why, @Nullable WatchAudit audit) {
-        call.close(why.status(), new Metadata());
+            ServerCall<Request<WatchRequest>, Reply> call, Status why, @Nullable WatchAudit audit) {
+        call.close(why, new Metadata());
         if (audit != null) {
-            audit.closed(why.status().getCode());
+            audit.closed(why.getCode());
         }
         return new ServerCall.Listener<>() {};
     }

@@ -1,5 +1,7 @@
 package io.metastore.server.grpc;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -38,6 +40,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     private static final Status LOG_IN = Status.UNAVAILABLE.withDescription(EtcdError.USER_EMPTY.text());
 
     private final WatchService.Parts parts;
+    private final CallChecks checks;
     private final ServerCall<Request<WatchRequest>, Reply> call;
     private final ReplyBatch replies;
     private final RepeatedHeader headers;
@@ -56,12 +59,14 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
 
     WatchStream(
             WatchService.Parts parts,
+            CallChecks checks,
             ServerCall<Request<WatchRequest>, Reply> call,
             LoopContext lane,
             WatchGuard guard,
             @Nullable WatchAudit audit,
             Consumer<WatchStream> whenClosed) {
         this.parts = parts;
+        this.checks = checks;
         this.call = call;
         this.replies = new ReplyBatch(call);
         this.headers = new RepeatedHeader(parts.headers());
@@ -110,16 +115,12 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
             if (closed || watches == null) {
                 return;
             }
-            if (received.bytes() > parts.maxMessageBytes()) {
-                finish(Replies.tooLarge(received.bytes(), parts.maxMessageBytes()));
+            Status rejection = checks.checkMessage(received);
+            if (rejection != null) {
+                finish(rejection);
                 return;
             }
-            WatchRequest request = received.message();
-            if (request == null) {
-                finish(received.why());
-                return;
-            }
-            handle(request, watches);
+            handle(requireNonNull(received.message()), watches);
             readingPaused = true;
             readOn();
         });

@@ -44,10 +44,9 @@ class RangeStreamCallsTest {
                 Runnable::run,
                 new Headers(11, 22, () -> 1),
                 new Access(state.auth(), new NoTokens(), connection -> null),
-                () -> false,
+                new CallChecks(() -> false, leader, 1 << 20),
                 leader,
                 targetBytes,
-                1 << 20,
                 budget,
                 new CallMetrics(new Metrics(), false),
                 null);
@@ -183,7 +182,7 @@ class RangeStreamCallsTest {
     @Test
     void aStreamThatNeedsALeaderEndsAfterThreeChecksWithoutOne() {
         Metadata headers = new Metadata();
-        headers.put(UnaryCalls.HAS_LEADER, "true");
+        headers.put(CallChecks.HAS_LEADER, "true");
         Call call = new Call(Client.DOES_NOT_READ);
         var stream = ask(call, headers);
 

@@ -52,9 +52,7 @@ class ReadCallsTest {
     private final Deque<Runnable> readers = new ArrayDeque<>();
     private final RoughClock clock = new RoughClock();
     private final UnaryCalls calls = new UnaryCalls(
-            () -> true,
-            () -> false,
-            1 << 20,
+            new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
             new ReplyBudget(100_000),
             new CallMetrics(new Metrics(), false),
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),

@@ -32,9 +32,7 @@ class UnaryCallsTest {
     private boolean leaderKnown = true;
     private boolean learner;
     private final UnaryCalls calls = new UnaryCalls(
-            () -> leaderKnown,
-            () -> learner,
-            1 << 20,
+            new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
             new ReplyBudget(100_000),
             new CallMetrics(new Metrics(), false),
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),
@@ -122,7 +120,7 @@ class UnaryCallsTest {
     @Test
     void aLearnerWithoutALeaderSaysThatItIsALearner() {
         Metadata needsLeader = new Metadata();
-        needsLeader.put(UnaryCalls.HAS_LEADER, "true");
+        needsLeader.put(CallChecks.HAS_LEADER, "true");
         leaderKnown = false;
         Call voter = new Call();
         ask(voter, needsLeader).onComplete();

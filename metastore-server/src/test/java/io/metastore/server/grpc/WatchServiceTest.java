@@ -230,7 +230,7 @@ class WatchServiceTest {
 
     private WatchCall callThatNeedsALeader() {
         Metadata metadata = new Metadata();
-        metadata.put(UnaryCalls.HAS_LEADER, "true");
+        metadata.put(CallChecks.HAS_LEADER, "true");
         return WatchCall.open(ClientInterceptors.intercept(
                 server.channel(true), MetadataUtils.newAttachHeadersInterceptor(metadata)));
     }

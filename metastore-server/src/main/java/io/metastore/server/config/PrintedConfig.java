@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.json.JsonText;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -93,32 +94,20 @@ public final class PrintedConfig {
         return Stream.of(value.split(","))
                 .map(String::trim)
                 .filter(item -> !item.isEmpty())
-                .map(PrintedConfig::quoted)
+                .map(JsonText::quote)
                 .collect(Collectors.joining(", ", "[", "]"));
     }
 
     /** As etcd's files have it too: durations are whole nanoseconds. */
     private static String written(FlagKind kind, String value) {
         return switch (kind) {
-            case BOOL -> FlagKind.asBool(value).map(String::valueOf).orElseGet(() -> quoted(value));
+            case BOOL -> FlagKind.asBool(value).map(String::valueOf).orElseGet(() -> JsonText.quote(value));
             case INT, UINT -> value;
             case DURATION ->
                 GoDuration.parse(value)
                         .map(time -> String.valueOf(time.toNanos()))
-                        .orElseGet(() -> quoted(value));
-            case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK -> quoted(value);
+                        .orElseGet(() -> JsonText.quote(value));
+            case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK -> JsonText.quote(value);
         };
-    }
-
-    private static String quoted(String value) {
-        StringBuilder quoted = new StringBuilder("\"");
-        value.chars().forEach(c -> {
-            if (c < ' ') {
-                quoted.append("\\u%04x".formatted(c));
-            } else {
-                quoted.append(c == '"' || c == '\\' ? "\\" : "").append((char) c);
-            }
-        });
-        return quoted.append('"').toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.server.logging;
 
+import io.metastore.server.json.JsonText;
 import org.jspecify.annotations.Nullable;
 
 /** Writes JSON values into a line. */
@@ -7,34 +8,12 @@ final class Json {
     private Json() {}
 
     static void field(StringBuilder line, String name, @Nullable Object value) {
-        quote(line, name);
+        line.append(JsonText.quote(name));
         line.append(':');
         if (value instanceof Integer || value instanceof Long || value instanceof Boolean) {
             line.append(value);
         } else {
-            quote(line, String.valueOf(value));
+            line.append(JsonText.quote(String.valueOf(value)));
         }
-    }
-
-    private static void quote(StringBuilder line, String text) {
-        line.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            switch (c) {
-                case '"' -> line.append("\\\"");
-                case '\\' -> line.append("\\\\");
-                case '\n' -> line.append("\\n");
-                case '\r' -> line.append("\\r");
-                case '\t' -> line.append("\\t");
-                default -> {
-                    if (c < 0x20) {
-                        line.append("\\u%04x".formatted((int) c));
-                    } else {
-                        line.append(c);
-                    }
-                }
-            }
-        }
-        line.append('"');
     }
 }

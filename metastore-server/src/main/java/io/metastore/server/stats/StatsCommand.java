@@ -3,6 +3,7 @@ package io.metastore.server.stats;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.metastore.server.config.Subcommands;
+import io.metastore.server.json.JsonText;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -126,7 +127,7 @@ public final class StatsCommand {
         HttpRequest request = HttpRequest.newBuilder(URI.create(base + "/v3/auth/authenticate"))
                 .timeout(TIMEOUT)
                 .POST(HttpRequest.BodyPublishers.ofString(
-                        "{\"name\":%s,\"password\":%s}".formatted(quoted(name), quoted(secret))))
+                        "{\"name\":%s,\"password\":%s}".formatted(JsonText.quote(name), JsonText.quote(secret))))
                 .build();
         String answer = bodyOf(client.send(request, HttpResponse.BodyHandlers.ofString(UTF_8)));
         Matcher token = TOKEN.matcher(answer);
@@ -134,16 +135,6 @@ public final class StatsCommand {
             throw new IOException("no token in the member's answer");
         }
         return token.group(1);
-    }
-
-    private static String quoted(String text) {
-        StringBuilder quoted = new StringBuilder("\"");
-        text.chars()
-                .forEach(c -> quoted.append(
-                        c < ' ' || c == '"' || c == '\\' || c > '~'
-                                ? "\\u%04x".formatted(c)
-                                : String.valueOf((char) c)));
-        return quoted.append('"').toString();
     }
 
     private static String bodyOf(HttpResponse<String> response) throws IOException {

@@ -1,5 +1,6 @@
 package io.metastore.server.stats;
 
+import io.metastore.server.json.JsonText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,9 +27,9 @@ final class StatsReport {
 
     String json() {
         List<String> members = new ArrayList<>();
-        facts.forEach((name, value) -> members.add(quote(name) + ":" + value(value)));
+        facts.forEach((name, value) -> members.add(JsonText.quote(name) + ":" + value(value)));
         for (Table table : tables) {
-            members.add(quote(table.name()) + ":["
+            members.add(JsonText.quote(table.name()) + ":["
                     + table.rows().stream()
                             .map(row -> object(table.columns(), row))
                             .collect(Collectors.joining(",")) + "]");
@@ -38,27 +39,14 @@ final class StatsReport {
 
     private static String object(List<String> columns, List<Object> row) {
         return IntStream.range(0, columns.size())
-                .mapToObj(i -> quote(columns.get(i)) + ":" + value(row.get(i)))
+                .mapToObj(i -> JsonText.quote(columns.get(i)) + ":" + value(row.get(i)))
                 .collect(Collectors.joining(",", "{", "}"));
     }
 
     private static String value(Object value) {
-        return value instanceof Number || value instanceof Boolean ? value.toString() : quote(value.toString());
-    }
-
-    private static String quote(String text) {
-        StringBuilder quoted = new StringBuilder("\"");
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                quoted.append('\\').append(c);
-            } else if (c < ' ') {
-                quoted.append("\\u%04x".formatted((int) c));
-            } else {
-                quoted.append(c);
-            }
-        }
-        return quoted.append('"').toString();
+        return value instanceof Number || value instanceof Boolean
+                ? value.toString()
+                : JsonText.quote(value.toString());
     }
 
     /** Facts line by line, then the tables in columns, numbers to the right. */

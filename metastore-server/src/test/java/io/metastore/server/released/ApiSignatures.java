@@ -43,6 +43,8 @@ public final class ApiSignatures {
         while (!pending.isEmpty()) {
             String name = pending.remove();
             if (seen.add(name)) {
+                // A program that names a nested type also names the type around it.
+                pending.add(load(name).getNestHost().getName());
                 for (String fact : of(load(name))) {
                     lines.add(name + " " + fact);
                     OWN_TYPE.matcher(fact).results().forEach(type -> pending.add(type.group()));

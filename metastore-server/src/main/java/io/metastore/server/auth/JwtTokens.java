@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -73,11 +74,12 @@ public final class JwtTokens implements Tokens {
             throw EtcdError.VERIFY_ONLY_KEY.exception();
         }
         try {
-            String claims = "{\"exp\":%d,\"revision\":%s,\"username\":%s}"
-                    .formatted(
-                            clock.instant().plus(ttl).getEpochSecond(),
-                            Long.toUnsignedString(authRevision),
-                            JsonFormat.printer().print(StringValue.of(user)));
+            String claims = String.format(
+                    Locale.ROOT,
+                    "{\"exp\":%d,\"revision\":%s,\"username\":%s}",
+                    clock.instant().plus(ttl).getEpochSecond(),
+                    Long.toUnsignedString(authRevision),
+                    JsonFormat.printer().print(StringValue.of(user)));
             String signed = header + "." + encoded(claims);
             byte[] signature = algorithm.sign(signed.getBytes(StandardCharsets.US_ASCII), signer);
             return signed + "." + ENCODER.encodeToString(signature);

@@ -7,6 +7,7 @@ import io.metastore.api.EtcdError;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -35,7 +36,7 @@ public final class Passwords {
     public Passwords(int cost, Executor hashing) {
         this.cost = cost;
         this.hashing = hashing;
-        this.nobodys = ByteString.copyFromUtf8("$2a$%02d$".formatted(cost) + "a".repeat(53));
+        this.nobodys = ByteString.copyFromUtf8(String.format(Locale.ROOT, "$2a$%02d$", cost) + "a".repeat(53));
     }
 
     /**

@@ -23,6 +23,7 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * does not wait for that.
  */
 public final class RotatingFile extends OutputStream {
-    private static final DateTimeFormatter SET_ASIDE_AT = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSS");
+    private static final DateTimeFormatter SET_ASIDE_AT =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT);
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
     private static final String COMPRESSED = ".gz";
 

@@ -88,8 +88,11 @@ record CallHeaders(Metadata metadata, CallOptions options) {
                     Metadata.Key.of(key, Metadata.BINARY_BYTE_MARSHALLER),
                     Base64.getDecoder().decode(value));
         } catch (IllegalArgumentException malformed) {
-            throw new JsonException("invalid binary header %s: illegal base64 data at input byte %d"
-                    .formatted(canonical(name), endOfBase64(value)));
+            throw new JsonException(String.format(
+                    Locale.ROOT,
+                    "invalid binary header %s: illegal base64 data at input byte %d",
+                    canonical(name),
+                    endOfBase64(value)));
         }
     }
 

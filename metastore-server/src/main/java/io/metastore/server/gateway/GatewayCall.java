@@ -13,6 +13,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -239,8 +240,8 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     }
 
     private Status tooLarge(long bytes) {
-        return Status.RESOURCE_EXHAUSTED.withDescription(
-                "grpc: received message larger than max (%d vs. %d)".formatted(bytes, parts.maxMessageBytes()));
+        return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
+                Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, parts.maxMessageBytes()));
     }
 
     // ---- what the service answers

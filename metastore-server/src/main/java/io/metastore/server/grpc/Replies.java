@@ -10,6 +10,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.raft.RaftException;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
+import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
@@ -58,7 +59,7 @@ public final class Replies {
     /** How grpc-go refuses a request message that is larger than it takes in. */
     static Status tooLarge(int bytes, int maxBytes) {
         return Status.RESOURCE_EXHAUSTED.withDescription(
-                "grpc: received message larger than max (%d vs. %d)".formatted(bytes, maxBytes));
+                String.format(Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, maxBytes));
     }
 
     /**

@@ -13,6 +13,7 @@ import io.metastore.api.EtcdError;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +67,8 @@ record Request<Q extends MessageLite>(
         byte[] bytes = new byte[stream.available()];
         int read = stream.readNBytes(bytes, 0, bytes.length);
         if (read < bytes.length) {
-            throw new EOFException("a message of %d bytes ends after %d".formatted(bytes.length, read));
+            throw new EOFException(
+                    String.format(Locale.ROOT, "a message of %d bytes ends after %d", bytes.length, read));
         }
         return bytes;
     }

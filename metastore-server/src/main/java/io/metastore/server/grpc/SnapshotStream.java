@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.storage.backup.Backup;
+import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -165,7 +166,8 @@ final class SnapshotStream {
             takeArray(length);
             int bytes = open.read(blob);
             if (bytes != length) {
-                throw new IllegalStateException("the snapshot ends %d bytes before its end".formatted(left - bytes));
+                throw new IllegalStateException(
+                        String.format(Locale.ROOT, "the snapshot ends %d bytes before its end", left - bytes));
             }
             digest.update(blob);
             left -= bytes;

@@ -8,11 +8,13 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 
 /** What the encoders share: the time's form and where an exception goes. */
 abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits JsonLineEncoder, ConsoleLineEncoder {
-    private static final DateTimeFormatter TIMESTAMP =
-            DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX").withZone(ZoneId.systemDefault());
+    private static final DateTimeFormatter TIMESTAMP = DateTimeFormatter.ofPattern(
+                    "yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT)
+            .withZone(ZoneId.systemDefault());
 
     @Override
     public final byte[] headerBytes() {

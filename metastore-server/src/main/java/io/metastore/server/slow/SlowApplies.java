@@ -4,6 +4,7 @@ import io.metastore.storage.state.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -85,7 +86,7 @@ public final class SlowApplies {
             shown.add(text(command));
         }
         if (commands.size() > MAX_SHOWN) {
-            shown.add("and %d more".formatted(commands.size() - MAX_SHOWN));
+            shown.add(String.format(Locale.ROOT, "and %d more", commands.size() - MAX_SHOWN));
         }
         return String.join(" ", shown);
     }

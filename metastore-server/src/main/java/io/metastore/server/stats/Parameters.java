@@ -2,6 +2,7 @@ package io.metastore.server.stats;
 
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -57,8 +58,8 @@ final class Parameters {
         } catch (NumberFormatException notANumber) {
             // told below
         }
-        throw new WrongParameterException(
-                "%s: expected a number from %d to %d, found '%s'".formatted(name, least, most, value));
+        throw new WrongParameterException(String.format(
+                Locale.ROOT, "%s: expected a number from %d to %d, found '%s'", name, least, most, value));
     }
 
     void requireNoOthers() throws WrongParameterException {

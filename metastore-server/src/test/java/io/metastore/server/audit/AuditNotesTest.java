@@ -66,7 +66,7 @@ class AuditNotesTest {
         page.add(notes, 5_000, 1_000_000_000);
         ByteArrayOutputStream file = new ByteArrayOutputStream();
         try (AuditLines lines = new AuditLines(file)) {
-            page.writeTo(lines, false);
+            page.writeTo(lines);
             lines.flush();
         }
         return file.toString(UTF_8).lines().toList();

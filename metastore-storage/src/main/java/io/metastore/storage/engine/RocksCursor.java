@@ -6,7 +6,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
-/** A RocksDB iterator with its bounds. Counts as a user of the engine's gate until closed. */
+/** A RocksDB iterator with its bounds. Counts as a user of the engine's guard until closed. */
 final class RocksCursor implements Cursor {
     private final RocksEngine engine;
     private final boolean reverse;
@@ -18,7 +18,7 @@ final class RocksCursor implements Cursor {
     private boolean started;
     private boolean closed;
 
-    /** The engine's gate has been entered for it; it closes the options. */
+    /** The engine's guard has been entered for it; it closes the options. */
     RocksCursor(
             RocksEngine engine,
             RocksDatabase database,
@@ -97,7 +97,7 @@ final class RocksCursor implements Cursor {
             lower.close();
             RocksDatabase.handleClosed();
         }
-        engine.gate().exit();
+        engine.guard().exit();
     }
 
     private void step() {

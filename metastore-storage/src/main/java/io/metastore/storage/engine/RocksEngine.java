@@ -21,14 +21,14 @@ import org.rocksdb.WriteBatch;
  * The engine on RocksDB, without RocksDB's log: the raft log is the durable copy of what is not flushed, and flushes are
  * atomic over all buckets.
  *
- * <p>Every call enters the gate, because RocksDB answers use after close by crashing the process.
+ * <p>Every call enters the guard, because RocksDB answers use after close by crashing the process.
  */
 public final class RocksEngine implements KvEngine {
     private static final Duration PATIENCE_WITH_USERS = Duration.ofSeconds(30);
 
     private final Path directory;
     private final EngineConfig config;
-    private final Gate gate = new Gate();
+    private final NativeHandleGuard guard = new NativeHandleGuard();
     /** Not closed yet. */
     private final Set<RocksSnapshot> snapshots = ConcurrentHashMap.newKeySet();
 
@@ -36,7 +36,7 @@ public final class RocksEngine implements KvEngine {
 
     private volatile boolean abandoned;
 
-    // Replaced while the gate excludes everyone else.
+    // Replaced while the guard excludes everyone else.
     private volatile RocksDatabase database;
 
     private RocksEngine(Path directory, EngineConfig config) {
@@ -60,14 +60,14 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public byte @Nullable [] get(Bucket bucket, byte[] key) {
-        gate.enter();
+        guard.enter();
         try {
             RocksDatabase open = database;
             return open.db.get(open.family(bucket), open.reads, key);
         } catch (RocksDBException failure) {
             throw unread(failure);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
@@ -83,13 +83,13 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public EngineSnapshot snapshot() {
-        gate.enter();
+        guard.enter();
         try {
             RocksSnapshot snapshot = new RocksSnapshot(this, database);
             snapshots.add(snapshot);
             return snapshot;
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
@@ -103,32 +103,32 @@ public final class RocksEngine implements KvEngine {
         if (!(batch instanceof RocksBatch ours)) {
             throw new IllegalArgumentException("a batch of another engine");
         }
-        gate.enter();
+        guard.enter();
         try (WriteBatch nativeBatch = new WriteBatch(ours.serialized())) {
             RocksDatabase open = database;
             open.db.write(open.writes, nativeBatch);
         } catch (RocksDBException failure) {
             throw failed("write", failure);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
     @Override
     public void flush() {
-        gate.enter();
+        guard.enter();
         try {
             flushOpen();
         } catch (RocksDBException failure) {
             throw failed("flush", failure);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
     @Override
     public void checkpoint(Path target) {
-        gate.enter();
+        guard.enter();
         try (Checkpoint checkpoint = Checkpoint.create(database.db)) {
             // Without a log the copy holds what is in files, so everything has to be.
             flushOpen();
@@ -136,7 +136,7 @@ public final class RocksEngine implements KvEngine {
         } catch (RocksDBException failure) {
             throw failed("checkpoint to " + target, failure);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
@@ -144,8 +144,8 @@ public final class RocksEngine implements KvEngine {
     public void restore(Path checkpoint) {
         cancelCompactions();
         Replacement replacement = Replacement.prepare(directory, checkpoint);
-        if (!gate.exclude(PATIENCE_WITH_USERS)) {
-            throw new EngineException("restore: %d readers of the state did not end".formatted(gate.users()));
+        if (!guard.exclude(PATIENCE_WITH_USERS)) {
+            throw new EngineException("restore: %d readers of the state did not end".formatted(guard.users()));
         }
         try {
             closeDatabase();
@@ -153,22 +153,22 @@ public final class RocksEngine implements KvEngine {
             database = RocksDatabase.open(directory, config);
         } catch (RuntimeException | Error failure) {
             // The exclusion never ends: there is no database any more, not even to be closed.
-            gate.close();
+            guard.close();
             throw failure;
         }
-        gate.endExclusion();
+        guard.endExclusion();
         FormatVersion.check(this, checkpoint.toString());
     }
 
     @Override
     public void compact() {
-        gate.enter();
+        guard.enter();
         try {
             database.compact();
         } catch (RocksDBException failure) {
             throw failed("compact", failure);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
@@ -179,28 +179,28 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public long bytesUsed() {
-        gate.enter();
+        guard.enter();
         try (var files = Files.list(directory)) {
             return files.mapToLong(file -> file.toFile().length()).sum();
         } catch (IOException failure) {
             throw new EngineException("cannot list " + directory, failure);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
     @Override
     public void close() {
-        if (!gate.close()) {
+        if (!guard.close()) {
             return;
         }
-        if (gate.users() > 0) {
+        if (guard.users() > 0) {
             // Without any, a restore may just be closing the database.
             database.compactions.setCanceled(true);
         }
-        if (!gate.awaitNoUsers(PATIENCE_WITH_USERS)) {
+        if (!guard.awaitNoUsers(PATIENCE_WITH_USERS)) {
             // Leaking is better than freeing memory that someone is reading.
-            throw new EngineException("close: %d readers of the state did not end".formatted(gate.users()));
+            throw new EngineException("close: %d readers of the state did not end".formatted(guard.users()));
         }
         try {
             if (abandoned) {
@@ -227,25 +227,25 @@ public final class RocksEngine implements KvEngine {
         onDamage.set(listener);
     }
 
-    Gate gate() {
-        return gate;
+    NativeHandleGuard guard() {
+        return guard;
     }
 
     void forget(RocksSnapshot snapshot) {
         snapshots.remove(snapshot);
     }
 
-    /** They may take much longer than anybody waits for the gate. */
+    /** They may take much longer than anybody waits for the guard. */
     private void cancelCompactions() {
-        gate.enter();
+        guard.enter();
         try {
             database.compactions.setCanceled(true);
         } finally {
-            gate.exit();
+            guard.exit();
         }
     }
 
-    /** When nobody is inside the gate. */
+    /** When nobody is inside the guard. */
     private void closeDatabase() {
         snapshots.forEach(RocksSnapshot::release);
         snapshots.clear();
@@ -253,11 +253,11 @@ public final class RocksEngine implements KvEngine {
     }
 
     private Cursor open(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to, boolean reverse) {
-        gate.enter();
+        guard.enter();
         try {
             return new RocksCursor(this, database, bucket, from, to, reverse, new ReadOptions());
         } catch (RuntimeException | Error failure) {
-            gate.exit();
+            guard.exit();
             throw failure;
         }
     }

@@ -7,7 +7,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 
 /**
- * A sequence number that RocksDB remembers. It enters the engine's gate for each read only, so that who replaces or closes the
+ * A sequence number that RocksDB remembers. It enters the engine's guard for each read only, so that who replaces or closes the
  * database waits for a read and not for the whole backup; then the engine releases it.
  */
 final class RocksSnapshot implements EngineSnapshot {
@@ -19,7 +19,7 @@ final class RocksSnapshot implements EngineSnapshot {
     private final Snapshot snapshot;
     private final AtomicBoolean released = new AtomicBoolean();
 
-    /** Inside the gate. */
+    /** Inside the guard. */
     RocksSnapshot(RocksEngine engine, RocksDatabase database) {
         this.engine = engine;
         this.database = database;
@@ -29,24 +29,24 @@ final class RocksSnapshot implements EngineSnapshot {
 
     @Override
     public byte @Nullable [] get(Bucket bucket, byte[] key) {
-        engine.gate().enter();
+        engine.guard().enter();
         try (ReadOptions options = readOptions()) {
             return database.db.get(database.family(bucket), options, key);
         } catch (RocksDBException failure) {
             throw engine.unread(failure);
         } finally {
-            engine.gate().exit();
+            engine.guard().exit();
         }
     }
 
     @Override
     public Cursor cursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
-        engine.gate().enter();
+        engine.guard().enter();
         try {
             return new RocksCursor(
                     engine, database, bucket, from, to, false, readOptions().setReadaheadSize(READAHEAD_BYTES));
         } catch (RuntimeException failure) {
-            engine.gate().exit();
+            engine.guard().exit();
             throw failure;
         }
     }
@@ -57,19 +57,19 @@ final class RocksSnapshot implements EngineSnapshot {
             return;
         }
         try {
-            engine.gate().enter();
+            engine.guard().enter();
         } catch (EngineClosedException closedAndReleased) {
             return;
         }
         try {
             release();
         } finally {
-            engine.gate().exit();
+            engine.guard().exit();
         }
         engine.forget(this);
     }
 
-    /** Inside the gate, or when nobody is. */
+    /** Inside the guard, or when nobody is. */
     void release() {
         if (released.compareAndSet(false, true)) {
             database.db.releaseSnapshot(snapshot);

@@ -145,7 +145,7 @@ final class CurrentKeys {
         }
 
         /** The record alone, without reading the value. */
-        Entry record() {
+        RecordHeader record() {
             int length = cursor.peekValue(header);
             return HeadRecord.entry(header, 0, length);
         }

@@ -24,7 +24,7 @@ final class Erasure {
 
     // Of the slice under way.
     private final List<Key> deadKeys = new ArrayList<>();
-    private final List<Entry> tombstones = new ArrayList<>();
+    private final List<RecordHeader> tombstones = new ArrayList<>();
     private final List<Integer> stamps = new ArrayList<>();
     private long released;
 
@@ -99,10 +99,10 @@ final class Erasure {
     }
 
     private void look(HistoryCursor cursor) {
-        Entry record = cursor.record();
+        RecordHeader record = cursor.record();
         // Up to the former mark this was done by the former compaction. A superseded tombstone goes by its own
         // revision.
-        if (record.main() > job.from() && record.supersedes() && record.kind() != Entry.Kind.CREATION) {
+        if (record.main() > job.from() && record.supersedes() && record.kind() != RecordHeader.Kind.CREATION) {
             History.erase(batch, record.supersededMain(), record.supersededSub());
             released += record.supersededCost();
             erased++;
@@ -131,12 +131,12 @@ final class Erasure {
         }
     }
 
-    private boolean isStill(Key key, Entry tombstone) {
+    private boolean isStill(Key key, RecordHeader tombstone) {
         byte[] stored = store.engine().get(Bucket.KV, key.bytes());
         if (stored == null) {
             return false;
         }
-        Entry newest = Entry.decode(stored, stored.length);
+        RecordHeader newest = RecordHeader.decode(stored, stored.length);
         return newest.tombstone() && newest.isAt(tombstone.main(), tombstone.sub());
     }
 }

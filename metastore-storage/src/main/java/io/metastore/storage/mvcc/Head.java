@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class Head {
     // Null until asked for, of a version that a scan has found: the key is in the bytes.
     private @Nullable Key key;
-    private final Entry record;
+    private final RecordHeader record;
     private final long createRevision;
     private final long version;
     private final long lease;
@@ -28,7 +28,7 @@ public final class Head {
 
     private Head(
             @Nullable Key key,
-            Entry record,
+            RecordHeader record,
             long createRevision,
             long version,
             long lease,
@@ -52,12 +52,12 @@ public final class Head {
     }
 
     /** A version of which the numbers are known, and where to read the rest. */
-    static Head ofNumbers(Key key, Entry record, long createRevision, long version, long lease, History source) {
+    static Head ofNumbers(Key key, RecordHeader record, long createRevision, long version, long lease, History source) {
         return new Head(key, record, createRevision, version, lease, 0, 0, 0, null, 0, source);
     }
 
     /** Reads the KeyValue that lies in {@code buffer} from {@code offset} on, as many bytes as the record says. */
-    static Head parse(@Nullable Key key, Entry record, byte[] buffer, int offset) {
+    static Head parse(@Nullable Key key, RecordHeader record, byte[] buffer, int offset) {
         int end = offset + record.keyValueBytes();
         long createRevision = 0;
         long version = 0;
@@ -159,7 +159,7 @@ public final class Head {
                 theirStart + theirs.valueLength);
     }
 
-    Entry record() {
+    RecordHeader record() {
         return record;
     }
 

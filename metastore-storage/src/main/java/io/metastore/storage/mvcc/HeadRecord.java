@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
  * How {@code kv} and the cache before it keep the newest version of a key: as history does, with its bytes, or its numbers
  * alone, which is all that a put has to know of the version before it. The bytes are in history then.
  *
- * <p>Numbers alone: flags with one more, main, sub and what is superseded as in {@link Entry}; then the length of the KeyValue,
+ * <p>Numbers alone: flags with one more, main, sub and what is superseded as in {@link RecordHeader}; then the length of the KeyValue,
  * the creation's revision, the version and the lease, all base-128.
  */
 final class HeadRecord {
-    static final int MAX_NUMBERS_BYTES = Entry.MAX_HEADER_BYTES + 4 * Varints.MAX_BYTES;
+    static final int MAX_NUMBERS_BYTES = RecordHeader.MAX_HEADER_BYTES + 4 * Varints.MAX_BYTES;
     private static final int NUMBERS_ONLY = 8;
 
     private HeadRecord() {}
@@ -31,13 +31,13 @@ final class HeadRecord {
 
     /** The version with its bytes, which stay where they are. Of a payload that has them. */
     static Head decodeWhole(@Nullable Key key, byte[] payload, int start, int end) {
-        Entry record = Entry.decode(payload, start, end);
+        RecordHeader record = RecordHeader.decode(payload, start, end);
         return Head.parse(key, record, payload, end - record.keyValueBytes());
     }
 
     /** What is said before the KeyValue, of either form. The first {@link #MAX_NUMBERS_BYTES} of the payload are enough. */
-    static Entry entry(byte[] payload, int start, int end) {
-        Entry record = Entry.decode(payload, start, end);
+    static RecordHeader entry(byte[] payload, int start, int end) {
+        RecordHeader record = RecordHeader.decode(payload, start, end);
         return isNumbersOnly(payload, start)
                 ? record.withKeyValueBytes(Math.toIntExact(Varints.get(payload, end - record.keyValueBytes())))
                 : record;
@@ -48,7 +48,7 @@ final class HeadRecord {
         if (!isNumbersOnly(payload, start)) {
             return decodeWhole(key, payload, start, end).slim(history);
         }
-        Entry record = Entry.decode(payload, start, end);
+        RecordHeader record = RecordHeader.decode(payload, start, end);
         int at = end - record.keyValueBytes();
         long keyValueBytes = Varints.get(payload, at);
         at += Varints.size(keyValueBytes);
@@ -57,7 +57,7 @@ final class HeadRecord {
         long version = Varints.get(payload, at);
         at += Varints.size(version);
         long lease = Varints.get(payload, at);
-        Entry whole = record.withKeyValueBytes(Math.toIntExact(keyValueBytes));
+        RecordHeader whole = record.withKeyValueBytes(Math.toIntExact(keyValueBytes));
         return Head.ofNumbers(key, whole, createRevision, version, lease, history);
     }
 }

@@ -62,7 +62,7 @@ final class History {
         if (newest.modRevision() <= revision) {
             return newest.isTombstone() ? null : newest;
         }
-        Entry next = firstAfter(revision, newest.record(), newest::key);
+        RecordHeader next = firstAfter(revision, newest.record(), newest::key);
         return next == null || isBirth(next) ? null : read(newest.key(), next.supersededMain(), next.supersededSub());
     }
 
@@ -71,17 +71,17 @@ final class History {
      *
      * @param key of {@code newest}; asked for only if there are many versions since
      */
-    boolean isAliveAt(Entry newest, Supplier<Key> key, long revision) {
+    boolean isAliveAt(RecordHeader newest, Supplier<Key> key, long revision) {
         if (newest.main() <= revision) {
             return !newest.tombstone();
         }
-        Entry next = firstAfter(revision, newest, key);
+        RecordHeader next = firstAfter(revision, newest, key);
         return next != null && !isBirth(next);
     }
 
     /** Whether there was no live version before a change. */
-    private static boolean isBirth(Entry change) {
-        return !change.supersedes() || change.kind() == Entry.Kind.CREATION;
+    private static boolean isBirth(RecordHeader change) {
+        return !change.supersedes() || change.kind() == RecordHeader.Kind.CREATION;
     }
 
     /**
@@ -89,13 +89,13 @@ final class History {
      * there are many, because the key is changed all the time, the first is not far from the revision: so it is looked for from
      * there too, by turns, each time twice as far.
      */
-    private @Nullable Entry firstAfter(long revision, Entry later, Supplier<Key> key) {
-        Entry change = later;
+    private @Nullable RecordHeader firstAfter(long revision, RecordHeader later, Supplier<Key> key) {
+        RecordHeader change = later;
         KeySearch search = null;
         for (int steps = 1; change.supersededMain() > revision; steps++) {
             if (steps >= MANY_STEPS && Integer.bitCount(steps) == 1) {
                 search = search == null ? new KeySearch(this, key.get(), revision + 1) : search;
-                Entry first = search.next(RECORDS_PER_STEP * steps);
+                RecordHeader first = search.next(RECORDS_PER_STEP * steps);
                 if (first != null) {
                     return first;
                 }
@@ -104,7 +104,7 @@ final class History {
             if (stored == null) {
                 return null;
             }
-            change = Entry.decode(stored, stored.length);
+            change = RecordHeader.decode(stored, stored.length);
         }
         return change;
     }

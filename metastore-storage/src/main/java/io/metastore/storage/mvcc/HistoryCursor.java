@@ -6,7 +6,7 @@ import java.util.Arrays;
 /** A walk over {@link History} in revision order. Belongs to one thread. */
 final class HistoryCursor implements AutoCloseable {
     private final Cursor cursor;
-    private final byte[] header = new byte[Entry.MAX_HEADER_BYTES];
+    private final byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
     private byte[] start = header;
     private byte[] revisionKey = header;
     private int storedBytes;
@@ -38,20 +38,20 @@ final class HistoryCursor implements AutoCloseable {
     }
 
     /** The record alone, without reading the KeyValue. */
-    Entry record() {
+    RecordHeader record() {
         int length = cursor.peekValue(header);
-        return Entry.decode(header, length);
+        return RecordHeader.decode(header, length);
     }
 
     /** Whether the record is of this key; reads no more of it than that takes. */
     boolean isOf(Key key) {
-        int enough = Entry.MAX_HEADER_BYTES + 1 + Varints.MAX_BYTES + key.length();
+        int enough = RecordHeader.MAX_HEADER_BYTES + 1 + Varints.MAX_BYTES + key.length();
         if (start.length < enough) {
             start = new byte[enough];
         }
         storedBytes = cursor.peekValue(start);
         return KeyValues.isOf(
-                key, start, storedBytes - Entry.decode(start, storedBytes).keyValueBytes());
+                key, start, storedBytes - RecordHeader.decode(start, storedBytes).keyValueBytes());
     }
 
     /** Length of the record that {@link #isOf} has looked at last. */
@@ -66,7 +66,7 @@ final class HistoryCursor implements AutoCloseable {
 
     Change change() {
         byte[] stored = cursor.value();
-        Entry record = Entry.decode(stored, stored.length);
+        RecordHeader record = RecordHeader.decode(stored, stored.length);
         byte[] keyValue = Arrays.copyOfRange(stored, stored.length - record.keyValueBytes(), stored.length);
         replacedBytes = record.supersededBytes();
         return new Change(

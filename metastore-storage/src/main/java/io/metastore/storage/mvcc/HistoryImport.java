@@ -21,7 +21,7 @@ public final class HistoryImport {
     private final EngineBatch batch;
     private final LeaseListener leases;
     private final CurrentKeys keys;
-    private final byte[] scratch = new byte[Entry.MAX_HEADER_BYTES];
+    private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
     private final Map<Key, Head> pending = new LinkedHashMap<>();
     private long lastMain;
     private long lastSub = -1;
@@ -62,8 +62,8 @@ public final class HistoryImport {
         if (before == null) {
             before = keys.newestForWriter(key);
         }
-        Entry superseded = before == null ? null : before.record();
-        Entry record = new Entry(
+        RecordHeader superseded = before == null ? null : before.record();
+        RecordHeader record = new RecordHeader(
                 main,
                 sub,
                 kind(parsed, tombstone),
@@ -132,11 +132,11 @@ public final class HistoryImport {
         leases.written();
     }
 
-    private static Entry.Kind kind(KeyValue parsed, boolean tombstone) {
+    private static RecordHeader.Kind kind(KeyValue parsed, boolean tombstone) {
         if (tombstone) {
-            return Entry.Kind.TOMBSTONE;
+            return RecordHeader.Kind.TOMBSTONE;
         }
-        return parsed.getCreateRevision() == parsed.getModRevision() ? Entry.Kind.CREATION : Entry.Kind.UPDATE;
+        return parsed.getCreateRevision() == parsed.getModRevision() ? RecordHeader.Kind.CREATION : RecordHeader.Kind.UPDATE;
     }
 
     private static KeyValue parse(long main, boolean tombstone, byte[] keyValue) {

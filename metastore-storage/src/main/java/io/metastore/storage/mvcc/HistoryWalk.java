@@ -63,7 +63,7 @@ public final class HistoryWalk implements AutoCloseable {
             stored = new byte[Math.max(storedLength, 2 * stored.length)];
             storedLength = open.peekValue(stored);
         }
-        Entry record = Entry.decode(stored, storedLength);
+        RecordHeader record = RecordHeader.decode(stored, storedLength);
         main = record.main();
         sub = record.sub();
         tombstone = record.tombstone();

@@ -77,7 +77,7 @@ final class KeyCounts {
         try (HistoryCursor cursor = history.walk(counted + 1, 0, Long.MAX_VALUE)) {
             while (cursor.next()) {
                 recordsSinceRound++;
-                Entry record = cursor.record();
+                RecordHeader record = cursor.record();
                 if (record.liveDelta() != 0) {
                     Block block = blocks.blockOf(cursor.change().key());
                     if (record.main() > block.storedAt) {

@@ -20,7 +20,7 @@ final class KeySearch {
 
     /** The first change of the key among so many more records, fewer if they are large; null if there is none. */
     @Nullable
-    Entry next(int records) {
+    RecordHeader next(int records) {
         long left = records;
         try (HistoryCursor cursor = history.walk(nextMain, nextSub, Long.MAX_VALUE)) {
             while (left > 0 && cursor.next()) {

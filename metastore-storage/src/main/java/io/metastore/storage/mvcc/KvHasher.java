@@ -72,7 +72,7 @@ final class KvHasher {
         try (HistoryCursor cursor = store.history().walk(0, 0, revision)) {
             while (cursor.next() && store.isStill(content)) {
                 byte[] stored = cursor.stored();
-                Entry record = Entry.decode(stored, stored.length);
+                RecordHeader record = RecordHeader.decode(stored, stored.length);
                 boolean isErasable = record.main() <= compacted
                         && (record.tombstone() || superseded.contains(record.main(), record.sub()));
                 if (!isErasable) {
@@ -89,7 +89,7 @@ final class KvHasher {
         if (compacted > 0) {
             try (HistoryCursor cursor = store.history().walk(0, 0, upTo)) {
                 while (cursor.next() && store.isStill(content)) {
-                    Entry record = cursor.record();
+                    RecordHeader record = cursor.record();
                     if (record.supersedes() && record.supersededMain() <= compacted) {
                         superseded.add(record.supersededMain(), record.supersededSub());
                     }
@@ -144,7 +144,7 @@ final class KvHasher {
         }
     }
 
-    private void update(byte[] revisionKey, Entry record, byte[] stored) {
+    private void update(byte[] revisionKey, RecordHeader record, byte[] stored) {
         crc.update(revisionKey, 0, Long.BYTES);
         crc.update('_');
         crc.update(revisionKey, Long.BYTES, Long.BYTES);

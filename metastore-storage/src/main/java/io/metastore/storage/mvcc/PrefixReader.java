@@ -147,7 +147,7 @@ public final class PrefixReader {
         try (CurrentKeys.Scan scan = store.keys().scan(new KeyRange(start, end), false)) {
             while (scan.next()) {
                 store.checkSettled();
-                Entry record = scan.record();
+                RecordHeader record = scan.record();
                 if (store.history().isAliveAt(record, scan::key, blocks.revision())) {
                     // Of what has changed since, the version before counts: nearly always the one that is meant.
                     int bytes = record.main() <= blocks.revision() ? record.keyValueBytes() : record.supersededBytes();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class RecordCache implements AutoCloseable {
     private final History history;
     private final @Nullable SpillFile file;
-    private final CachePart[] parts;
+    private final CacheShard[] parts;
     // Of the apply thread.
     private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
 
@@ -27,14 +27,14 @@ final class RecordCache implements AutoCloseable {
      */
     RecordCache(long maxBytes, long maxSpillBytes, @Nullable Path directory, History history) {
         this.history = history;
-        this.parts = new CachePart[KeyedBytes.parts(maxBytes)];
+        this.parts = new CacheShard[KeyedBytes.parts(maxBytes)];
         this.file = directory == null ? null : SpillFile.open(directory, maxSpillBytes);
         long share = file == null ? 0 : file.capacity() / parts.length;
         share -= share % SpillRegion.SEGMENT_BYTES;
         for (int i = 0; i < parts.length; i++) {
             SpillRegion region =
                     file == null || share < SpillRegion.MIN_BYTES ? null : new SpillRegion(file, i * share, share);
-            parts[i] = new CachePart(maxBytes / parts.length, file, region);
+            parts[i] = new CacheShard(maxBytes / parts.length, file, region);
         }
     }
 
@@ -84,7 +84,7 @@ final class RecordCache implements AutoCloseable {
     }
 
     void clear() {
-        for (CachePart part : parts) {
+        for (CacheShard part : parts) {
             part.clear();
         }
     }
@@ -92,7 +92,7 @@ final class RecordCache implements AutoCloseable {
     /** Records in memory. */
     int size() {
         int size = 0;
-        for (CachePart part : parts) {
+        for (CacheShard part : parts) {
             size += part.size();
         }
         return size;
@@ -101,7 +101,7 @@ final class RecordCache implements AutoCloseable {
     /** Records in the file; some of them are in memory too, and newer there. */
     int spilled() {
         int spilled = 0;
-        for (CachePart part : parts) {
+        for (CacheShard part : parts) {
             spilled += part.spilled();
         }
         return spilled;
@@ -114,7 +114,7 @@ final class RecordCache implements AutoCloseable {
         }
     }
 
-    private CachePart part(int hash) {
+    private CacheShard part(int hash) {
         return parts[KeyedBytes.part(hash, parts.length)];
     }
 }

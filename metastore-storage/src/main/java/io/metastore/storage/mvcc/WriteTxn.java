@@ -23,7 +23,7 @@ public final class WriteTxn implements ReadView {
     private final MvccStore store;
     private final EngineBatch batch;
     private final PendingKeys pending = new PendingKeys();
-    private final byte[] scratch = new byte[Entry.MAX_HEADER_BYTES];
+    private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
 
     private List<Change> changes = new ArrayList<>();
     private List<LiveDelta> deltas = new ArrayList<>();
@@ -70,10 +70,10 @@ public final class WriteTxn implements ReadView {
         Head before = newest(key);
         long main = lastRevision + 1;
         if (before == null || before.isTombstone()) {
-            return add(key, KeyValues.encode(key, main, main, 1, value, lease), Entry.Kind.CREATION, before);
+            return add(key, KeyValues.encode(key, main, main, 1, value, lease), RecordHeader.Kind.CREATION, before);
         }
         byte[] keyValue = KeyValues.encode(key, before.createRevision(), main, before.version() + 1, value, lease);
-        return add(key, keyValue, Entry.Kind.UPDATE, before);
+        return add(key, keyValue, RecordHeader.Kind.UPDATE, before);
     }
 
     /**
@@ -244,14 +244,14 @@ public final class WriteTxn implements ReadView {
         if (deleted != null) {
             deleted.accept(head);
         }
-        add(head.key(), KeyValues.encodeTombstone(head.key()), Entry.Kind.TOMBSTONE, head);
+        add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
     }
 
-    private Head add(Key key, byte[] keyValue, Entry.Kind kind, @Nullable Head before) {
+    private Head add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable Head before) {
         // A tombstone behind the mark is or will be erased: that it is not referred to must not depend on how far.
-        Entry superseded =
+        RecordHeader superseded =
                 before == null || (before.isTombstone() && before.modRevision() < compactMark) ? null : before.record();
-        Entry record = new Entry(
+        RecordHeader record = new RecordHeader(
                 lastRevision + 1,
                 sub++,
                 kind,

@@ -259,7 +259,7 @@ class RocksEngineTest extends EngineContractTest {
         Thread compacting = new Thread(engine::compact);
         compacting.setUncaughtExceptionHandler((thread, thrown) -> failure.set(thrown));
         compacting.start();
-        while (compacting.isAlive() && ((RocksEngine) engine).gate().users() == 0) {
+        while (compacting.isAlive() && ((RocksEngine) engine).guard().users() == 0) {
             Thread.onSpinWait();
         }
         end.run();

@@ -333,7 +333,7 @@ class CompactionTest {
         List<String> revisions = new ArrayList<>();
         try (HistoryCursor cursor = store.mvcc.history().walk(0, 0, Long.MAX_VALUE)) {
             while (cursor.next()) {
-                Entry entry = cursor.record();
+                RecordHeader entry = cursor.record();
                 assertThat(entry.isAt(cursor.main(), cursor.sub())).isTrue();
                 revisions.add(entry.revision() + (entry.tombstone() ? "t" : ""));
             }

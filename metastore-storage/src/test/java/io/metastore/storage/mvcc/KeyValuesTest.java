@@ -47,7 +47,7 @@ class KeyValuesTest {
         byte[] encoded = KeyValues.encode(Key.of(key), create, 9, version, ByteString.copyFrom(value), lease);
         byte[] shifted = new byte[encoded.length + 7];
         System.arraycopy(encoded, 0, shifted, 3, encoded.length);
-        Entry entry = new Entry(9, 0, Entry.Kind.UPDATE, 0, 0, 0, encoded.length);
+        RecordHeader entry = new RecordHeader(9, 0, RecordHeader.Kind.UPDATE, 0, 0, 0, encoded.length);
         Head head = Head.parse(Key.of(key), entry, shifted, 3);
 
         assertThat(head.createRevision()).isEqualTo(create);
@@ -66,17 +66,17 @@ class KeyValuesTest {
     void entriesSurviveTheirHeader(
             @ForAll("revisions") long main,
             @ForAll("revisions") long sub,
-            @ForAll Entry.Kind kind,
+            @ForAll RecordHeader.Kind kind,
             @ForAll("revisions") long supersededMain,
             @ForAll("lengths") int supersededBytes,
             @ForAll("lengths") int bytes) {
         boolean supersedes = supersededMain != 0;
-        Entry entry = new Entry(
+        RecordHeader entry = new RecordHeader(
                 main, sub, kind, supersededMain, supersedes ? sub : 0, supersedes ? supersededBytes : 0, bytes);
-        byte[] stored = new byte[Entry.MAX_HEADER_BYTES];
+        byte[] stored = new byte[RecordHeader.MAX_HEADER_BYTES];
         int header = entry.encodeHeader(stored);
 
-        assertThat(Entry.decode(stored, header + bytes)).isEqualTo(entry);
+        assertThat(RecordHeader.decode(stored, header + bytes)).isEqualTo(entry);
     }
 
     @Property(tries = 1000)

@@ -60,7 +60,7 @@ class LargeDeletionTest {
     private static Head tombstone(int number) {
         Key key = Key.of("k" + number);
         byte[] keyValue = KeyValues.encodeTombstone(key);
-        Entry record = new Entry(2, number, Entry.Kind.TOMBSTONE, 0, 0, 0, keyValue.length);
+        RecordHeader record = new RecordHeader(2, number, RecordHeader.Kind.TOMBSTONE, 0, 0, 0, keyValue.length);
         return Head.parse(key, record, keyValue, 0);
     }
 }

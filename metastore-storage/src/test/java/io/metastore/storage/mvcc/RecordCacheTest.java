@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RecordCacheTest {
     private static final long SPILL_BYTES = 2 << 20;
-    private static final String LARGE = "v".repeat(CachePart.MAX_WRITTEN_BYTES);
+    private static final String LARGE = "v".repeat(CacheShard.MAX_WRITTEN_BYTES);
 
     private final History history = new History(new MemoryEngine());
     private final RecordCache cache = new RecordCache(64 << 10, 0, null, history);
@@ -59,7 +59,7 @@ class RecordCacheTest {
     @Test
     void ofLargeValuesHoldsTheNumbersUntilTheyAreRead() {
         Key key = Key.of("a");
-        Entry record = new Entry(Long.MAX_VALUE, 7, Entry.Kind.UPDATE, 1L << 40, 3, 1_500_000, 99_000);
+        RecordHeader record = new RecordHeader(Long.MAX_VALUE, 7, RecordHeader.Kind.UPDATE, 1L << 40, 3, 1_500_000, 99_000);
         cache.written(Head.ofNumbers(key, record, 1L << 33, 1L << 50, Long.MIN_VALUE, history));
         assertThat(cache.get(key)).isNull();
         Head numbers = cache.numbers(key);
@@ -88,7 +88,7 @@ class RecordCacheTest {
         assertThat(cache.get(Key.of("a"))).isNotNull();
 
         byte[] keyOnly = KeyValues.encodeTombstone(Key.of("b"));
-        Entry tombstone = new Entry(3, 0, Entry.Kind.TOMBSTONE, 0, 0, 0, keyOnly.length);
+        RecordHeader tombstone = new RecordHeader(3, 0, RecordHeader.Kind.TOMBSTONE, 0, 0, 0, keyOnly.length);
         cache.written(Head.parse(Key.of("b"), tombstone, keyOnly, 0));
         assertThat(cache.get(Key.of("b")).isTombstone()).isTrue();
         cache.erased(Key.of("b"));
@@ -287,7 +287,7 @@ class RecordCacheTest {
 
     /** As {@code kv} holds it. */
     private static byte[] stored(Head head) {
-        byte[] header = new byte[Entry.MAX_HEADER_BYTES];
+        byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
         int headerLength = head.record().encodeHeader(header);
         byte[] stored = Arrays.copyOf(header, headerLength + head.keyValueLength());
         System.arraycopy(head.keyValue(), 0, stored, headerLength, head.keyValueLength());
@@ -301,6 +301,6 @@ class RecordCacheTest {
     private static Head head(String text, long revision, String value) {
         Key key = Key.of(text);
         byte[] keyValue = KeyValues.encode(key, 1, revision, 1, ByteString.copyFromUtf8(value), 0);
-        return Head.parse(key, new Entry(revision, 0, Entry.Kind.UPDATE, 0, 0, 0, keyValue.length), keyValue, 0);
+        return Head.parse(key, new RecordHeader(revision, 0, RecordHeader.Kind.UPDATE, 0, 0, 0, keyValue.length), keyValue, 0);
     }
 }

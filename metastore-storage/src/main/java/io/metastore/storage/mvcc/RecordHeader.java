@@ -6,7 +6,7 @@ package io.metastore.storage.mvcc;
  *
  * <p>As bytes: flags, then main and sub, then, if there is one, the superseded main, sub and length; numbers are base-128.
  */
-record Entry(
+record RecordHeader(
         long main,
         long sub,
         Kind kind,
@@ -32,12 +32,12 @@ record Entry(
     private static final int CREATION = 4;
 
     /** Of a stored value, or of the start of one that is {@code length} bytes long. */
-    static Entry decode(byte[] stored, int length) {
+    static RecordHeader decode(byte[] stored, int length) {
         return decode(stored, 0, length);
     }
 
     /** Of a stored value that lies in an array from {@code start} to {@code end}. */
-    static Entry decode(byte[] stored, int start, int end) {
+    static RecordHeader decode(byte[] stored, int start, int end) {
         int flags = stored[start];
         long main = Varints.get(stored, start + 1);
         int at = start + 1 + Varints.size(main);
@@ -54,7 +54,7 @@ record Entry(
             supersededBytes = Varints.get(stored, at);
             at += Varints.size(supersededBytes);
         }
-        return new Entry(main, sub, kindOf(flags), supersededMain, supersededSub, (int) supersededBytes, end - at);
+        return new RecordHeader(main, sub, kindOf(flags), supersededMain, supersededSub, (int) supersededBytes, end - at);
     }
 
     /** Writes the header and returns its length. */
@@ -105,8 +105,8 @@ record Entry(
         return supersedes() ? new Revision(supersededMain, supersededSub) : Revision.NONE;
     }
 
-    Entry withKeyValueBytes(int bytes) {
-        return new Entry(main, sub, kind, supersededMain, supersededSub, supersededBytes, bytes);
+    RecordHeader withKeyValueBytes(int bytes) {
+        return new RecordHeader(main, sub, kind, supersededMain, supersededSub, supersededBytes, bytes);
     }
 
     boolean isAt(long otherMain, long otherSub) {

@@ -6,7 +6,7 @@ import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Test;
 
 /** In whatever order the steps of the threads come, nobody is inside while the memory may be freed. */
-class GateInterleavingTest {
+class NativeHandleGuardInterleavingTest {
     private static final int ORDERS = 200;
 
     @Test
@@ -14,8 +14,8 @@ class GateInterleavingTest {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             Memory memory = new Memory();
             memory.whileItIsUsed(() -> {
-                memory.gate.close();
-                if (memory.gate.awaitNoUsers(Duration.ZERO)) {
+                memory.guard.close();
+                if (memory.guard.awaitNoUsers(Duration.ZERO)) {
                     memory.freed = true;
                 }
             });
@@ -27,17 +27,17 @@ class GateInterleavingTest {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             Memory memory = new Memory();
             memory.whileItIsUsed(() -> {
-                if (memory.gate.exclude(Duration.ZERO)) {
+                if (memory.guard.exclude(Duration.ZERO)) {
                     memory.freed = true;
                     memory.freed = false;
-                    memory.gate.endExclusion();
+                    memory.guard.endExclusion();
                 }
             });
         });
     }
 
     private static final class Memory {
-        private final Gate gate = new Gate();
+        private final NativeHandleGuard guard = new NativeHandleGuard();
         private final AtomicInteger usesOfFreed = new AtomicInteger();
         private volatile boolean freed;
 
@@ -50,21 +50,21 @@ class GateInterleavingTest {
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
             }
-            if (usesOfFreed.get() != 0 || gate.users() != 0) {
-                throw new AssertionError(usesOfFreed + " uses of freed memory, " + gate.users() + " users left");
+            if (usesOfFreed.get() != 0 || guard.users() != 0) {
+                throw new AssertionError(usesOfFreed + " uses of freed memory, " + guard.users() + " users left");
             }
         }
 
         private void use() {
             try {
-                gate.enter();
+                guard.enter();
             } catch (EngineClosedException sentAway) {
                 return;
             }
             if (freed) {
                 usesOfFreed.incrementAndGet();
             }
-            gate.exit();
+            guard.exit();
         }
     }
 }

@@ -9,13 +9,13 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Lets users of native memory in, and the one who frees it only when all have left.
  *
- * <p>OPEN counts its users; EXCLUSIVE makes newcomers wait until it is over; CLOSED sends them away. Entering an open gate
+ * <p>OPEN counts its users; EXCLUSIVE makes newcomers wait until it is over; CLOSED sends them away. Entering an open guard
  * is one compare-and-set.
  *
  * <p>Users may enter again before they leave: who walks over records looks up others on the way. So while somebody
- * waits to have the gate for himself, it lets everyone in until there is a moment without users.
+ * waits to have the guard for himself, it lets everyone in until there is a moment without users.
  */
-final class Gate {
+final class NativeHandleGuard {
     private static final int CLOSED = 1 << 31;
     private static final int EXCLUSIVE = 1 << 30;
     private static final int USERS = EXCLUSIVE - 1;
@@ -73,7 +73,7 @@ final class Gate {
         return (before & CLOSED) == 0;
     }
 
-    /** Also waits for the one who has the gate for himself. */
+    /** Also waits for the one who has the guard for himself. */
     boolean awaitNoUsers(Duration patience) {
         long deadline = System.nanoTime() + patience.toNanos();
         lock.lock();

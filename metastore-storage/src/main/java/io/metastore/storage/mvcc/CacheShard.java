@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One of the parts into which a {@link RecordCache} is divided by the hashes of its keys, each with a lock of its own.
  */
-final class CachePart {
+final class CacheShard {
     /** A longer version is written to the cache with its bytes only if the key has been read; else with its numbers alone. */
     static final int MAX_WRITTEN_BYTES = 1 << 10;
 
@@ -28,7 +28,7 @@ final class CachePart {
      * @param maxBytes of the records in memory
      * @param share of the file, as long as both are there
      */
-    CachePart(long maxBytes, @Nullable SpillFile file, @Nullable SpillRegion share) {
+    CacheShard(long maxBytes, @Nullable SpillFile file, @Nullable SpillRegion share) {
         this.records = new KeyedBytes(maxBytes, share == null ? KeyedBytes.EvictionListener.NONE : share);
         this.file = file;
         this.region = share;
@@ -189,7 +189,7 @@ final class CachePart {
                 if (region != null) {
                     region.remove(hash);
                 }
-            } else if (Entry.kindOf(records.chunk(position)[records.payloadAt(position)]) == Entry.Kind.TOMBSTONE) {
+            } else if (RecordHeader.kindOf(records.chunk(position)[records.payloadAt(position)]) == RecordHeader.Kind.TOMBSTONE) {
                 records.remove(position);
                 if (region != null) {
                     region.remove(hash);

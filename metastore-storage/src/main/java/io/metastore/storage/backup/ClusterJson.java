@@ -1,5 +1,6 @@
 package io.metastore.storage.backup;
 
+import java.util.Locale;
 import io.metastore.storage.cluster.Member;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -57,7 +58,7 @@ final class ClusterJson {
             if (c == '"' || c == '\\') {
                 json.append('\\').append(c);
             } else if (c < ' ') {
-                json.append("\\u%04x".formatted((int) c));
+                json.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
             } else {
                 json.append(c);
             }

@@ -1,5 +1,6 @@
 package io.metastore.storage.backup;
 
+import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.Role;
@@ -78,12 +79,12 @@ public final class Restore {
             long newest = Math.max(history.newest(), emptyRevision);
             if (bumpRevision > Long.MAX_VALUE - 1 - newest) {
                 throw new DamagedSnapshotException(
-                        "revision %d cannot be moved on by %d".formatted(newest, bumpRevision));
+                        String.format(Locale.ROOT, "revision %d cannot be moved on by %d", newest, bumpRevision));
             }
             scheduledCompaction = newest + bumpRevision;
         }
         if (emptyRevision > Math.max(history.newest(), scheduledCompaction)) {
-            throw new DamagedSnapshotException("the record at revision %d has no key".formatted(emptyRevision));
+            throw new DamagedSnapshotException(String.format(Locale.ROOT, "the record at revision %d has no key", emptyRevision));
         }
         history.finish(new CompactionMarks(Math.max(scheduledCompaction, finishedCompaction), finishedCompaction));
         lessor.detachFromUnknown(batch);
@@ -101,7 +102,7 @@ public final class Restore {
 
     private static long revisionOf(byte[] key) throws DamagedSnapshotException {
         if (key.length < REVISION_BYTES || key[Long.BYTES] != '_') {
-            throw new DamagedSnapshotException("a key of %d bytes is no revision".formatted(key.length));
+            throw new DamagedSnapshotException(String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
         }
         return ByteBuffer.wrap(key).getLong();
     }
@@ -144,7 +145,7 @@ public final class Restore {
             try {
                 take(key, value);
             } catch (RuntimeException | InvalidProtocolBufferException damaged) {
-                throw new DamagedSnapshotException("bucket %s: %s".formatted(bucket, damaged.getMessage()), damaged);
+                throw new DamagedSnapshotException(String.format(Locale.ROOT, "bucket %s: %s", bucket, damaged.getMessage()), damaged);
             }
             bytes += key.length + value.length;
             if (bytes - told >= PROGRESS_STEP) {

@@ -1,5 +1,6 @@
 package io.metastore.storage.backup;
 
+import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.bolt.BoltFile;
@@ -66,7 +67,7 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
 
         private void change(byte[] key, byte[] value) throws DamagedSnapshotException {
             if (key.length < REVISION_BYTES) {
-                throw new DamagedSnapshotException("a key of %d bytes is no revision".formatted(key.length));
+                throw new DamagedSnapshotException(String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
             }
             revision = ByteBuffer.wrap(key).getLong();
             try {
@@ -77,7 +78,7 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
                     live.remove(of);
                 }
             } catch (InvalidProtocolBufferException damaged) {
-                throw new DamagedSnapshotException("the record at revision %d is none".formatted(revision), damaged);
+                throw new DamagedSnapshotException(String.format(Locale.ROOT, "the record at revision %d is none", revision), damaged);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -37,8 +38,7 @@ public final class BoltFile implements AutoCloseable {
             BoltMeta meta = newestMeta(channel);
             long fits = channel.size() / meta.pageBytes();
             if (meta.pages() <= BoltFormat.META_PAGES || meta.pages() > Math.min(fits, Integer.MAX_VALUE)) {
-                throw new BoltException("file size too small: %d pages of %d bytes, but the database has %d"
-                        .formatted(fits, meta.pageBytes(), meta.pages()));
+                throw new BoltException(String.format(Locale.ROOT, "file size too small: %d pages of %d bytes, but the database has %d", fits, meta.pageBytes(), meta.pages()));
             }
             return new BoltFile(channel, meta);
         } catch (IOException | RuntimeException failure) {
@@ -69,17 +69,17 @@ public final class BoltFile implements AutoCloseable {
         long named = header.getLong();
         long more = Integer.toUnsignedLong(header.getInt(BoltFormat.HEADER_BYTES - Integer.BYTES));
         if (named != id) {
-            throw new BoltException("page %d: says that it is page %d".formatted(id, named));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: says that it is page %d", id, named));
         }
         if (id + more >= meta.pages()) {
-            throw new BoltException("page %d: out of bounds: %d".formatted(id + more, meta.pages()));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: out of bounds: %d", id + more, meta.pages()));
         }
         for (long part = id; part <= id + more; part++) {
             if (seen.get((int) part)) {
-                throw new BoltException("page %d: multiple references".formatted(part));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: multiple references", part));
             }
             if (free.get((int) part)) {
-                throw new BoltException("page %d: reachable freed".formatted(part));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: reachable freed", part));
             }
             seen.set((int) part);
         }
@@ -93,15 +93,15 @@ public final class BoltFile implements AutoCloseable {
 
     private byte[] read(long id, long count) throws IOException {
         if (id < BoltFormat.META_PAGES || id >= meta.pages() || count > meta.pages() - id) {
-            throw new BoltException("page %d: out of bounds: %d".formatted(id, meta.pages()));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: out of bounds: %d", id, meta.pages()));
         }
         long length = count * meta.pageBytes();
         if (length > Integer.MAX_VALUE - 8) {
-            throw new BoltException("page %d: %d bytes are too many for a page".formatted(id, length));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: %d bytes are too many for a page", id, length));
         }
         byte[] bytes = new byte[(int) length];
         if (read(channel, id * meta.pageBytes(), bytes) < bytes.length) {
-            throw new BoltException("page %d: the file has become shorter".formatted(id));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: the file has become shorter", id));
         }
         return bytes;
     }
@@ -159,7 +159,7 @@ public final class BoltFile implements AutoCloseable {
         int kind = Short.toUnsignedInt(list.getShort(Long.BYTES));
         if (kind != BoltFormat.FREELIST) {
             throw new BoltException(
-                    "page %d: invalid type: %#x where the freelist belongs".formatted(meta.freelistPage(), kind));
+                    String.format(Locale.ROOT, "page %d: invalid type: %#x where the freelist belongs", meta.freelistPage(), kind));
         }
         long more = Integer.toUnsignedLong(list.getInt(BoltFormat.HEADER_BYTES - Integer.BYTES));
         list = ByteBuffer.wrap(read(meta.freelistPage(), more + 1)).order(ByteOrder.LITTLE_ENDIAN);
@@ -169,12 +169,12 @@ public final class BoltFile implements AutoCloseable {
             count = list.getLong();
         }
         if (count < 0 || count > list.remaining() / Long.BYTES) {
-            throw new BoltException("page %d: %d free pages do not fit".formatted(meta.freelistPage(), count));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: %d free pages do not fit", meta.freelistPage(), count));
         }
         for (long i = 0; i < count; i++) {
             long id = list.getLong();
             if (id < BoltFormat.META_PAGES || id >= meta.pages()) {
-                throw new BoltException("page %d: out of bounds: %d".formatted(id, meta.pages()));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: out of bounds: %d", id, meta.pages()));
             }
             pages.set((int) id);
         }

@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -36,7 +37,7 @@ record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, lon
             throw new BoltException("checksum error");
         }
         if (pageBytes < LEAST_PAGE_BYTES || pageBytes > MOST_PAGE_BYTES || Integer.bitCount(pageBytes) != 1) {
-            throw new BoltException("invalid database: pages of %d bytes".formatted(pageBytes));
+            throw new BoltException(String.format(Locale.ROOT, "invalid database: pages of %d bytes", pageBytes));
         }
         return new BoltMeta(pageBytes, rootPage, freelistPage, pages, txid);
     }

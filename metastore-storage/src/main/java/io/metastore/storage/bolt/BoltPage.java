@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -18,18 +19,18 @@ final class BoltPage {
         this.bytes = bytes;
         this.numbers = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         if (bytes.length < BoltFormat.HEADER_BYTES) {
-            throw new BoltException("page %d: %d bytes are no page".formatted(id, bytes.length));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: %d bytes are no page", id, bytes.length));
         }
         this.kind = Short.toUnsignedInt(numbers.getShort(Long.BYTES));
         this.count = Short.toUnsignedInt(numbers.getShort(Long.BYTES + Short.BYTES));
         if (kind != BoltFormat.BRANCH && kind != BoltFormat.LEAF) {
-            throw new BoltException("page %d: invalid type: %#x".formatted(id, kind));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: invalid type: %#x", id, kind));
         }
         if (BoltFormat.HEADER_BYTES + (long) count * BoltFormat.ELEMENT_BYTES > bytes.length) {
-            throw new BoltException("page %d: %d elements do not fit %d bytes".formatted(id, count, bytes.length));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: %d elements do not fit %d bytes", id, count, bytes.length));
         }
         if (kind == BoltFormat.BRANCH && count == 0) {
-            throw new BoltException("page %d: a branch without children".formatted(id));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: a branch without children", id));
         }
     }
 
@@ -75,7 +76,7 @@ final class BoltPage {
         long from = element + Integer.toUnsignedLong(numbers.getInt(element + positionAt)) + skipped;
         long to = from + Integer.toUnsignedLong(numbers.getInt(element + lengthAt));
         if (to > bytes.length) {
-            throw new BoltException("page %d: an element reaches to byte %d of %d".formatted(id, to, bytes.length));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: an element reaches to byte %d of %d", id, to, bytes.length));
         }
         return Arrays.copyOfRange(bytes, (int) from, (int) to);
     }

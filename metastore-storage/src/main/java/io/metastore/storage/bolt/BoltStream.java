@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ public final class BoltStream implements AutoCloseable {
         this.buckets = buckets;
         this.rootSize = BoltSize.of(() -> new RootEntries(buckets, roots));
         if (rootSize.pages() > 1) {
-            throw new IllegalArgumentException("%d buckets are more than a page names".formatted(buckets.size()));
+            throw new IllegalArgumentException(String.format(Locale.ROOT, "%d buckets are more than a page names", buckets.size()));
         }
         long rootPage = FREELIST_PAGE + 1;
         for (BoltBucket bucket : buckets) {

@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -72,7 +73,7 @@ final class OpenPage {
     /** Writes it as so many pages, and returns its id. It stays as it is until the output has been read. */
     long writeTo(PageOutput output, long pages) {
         if (count >= BoltFormat.COUNT_FOLLOWS) {
-            throw new IllegalStateException("%d elements are too many for a page".formatted(count));
+            throw new IllegalStateException(String.format(Locale.ROOT, "%d elements are too many for a page", count));
         }
         int elementBytes = count * BoltFormat.ELEMENT_BYTES;
         ByteBuffer elements = ByteBuffer.allocate(elementBytes).order(ByteOrder.LITTLE_ENDIAN);

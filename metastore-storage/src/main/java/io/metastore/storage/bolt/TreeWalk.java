@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -43,13 +44,13 @@ final class TreeWalk {
 
     private void walk(BoltPage page, Bounds bounds, int level, Leaves leaves) throws IOException {
         if (level == MOST_LEVELS) {
-            throw new BoltException("page %d: more than %d levels".formatted(page.id(), MOST_LEVELS));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: more than %d levels", page.id(), MOST_LEVELS));
         }
         byte[] previous = null;
         for (int i = 0; i < page.count(); i++) {
             byte[] key = page.key(i);
             if (!bounds.contains(key) || (previous != null && Arrays.compareUnsigned(previous, key) >= 0)) {
-                throw new BoltException("page %d: key %d is not in its place".formatted(page.id(), i));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: key %d is not in its place", page.id(), i));
             }
             previous = key;
             if (page.isLeaf()) {
@@ -77,7 +78,7 @@ final class TreeWalk {
         public void entry(BoltPage leaf, int index, byte[] name) throws IOException {
             byte[] value = leaf.value(index);
             if (!leaf.isBucket(index) || value.length < BoltFormat.BUCKET_BYTES) {
-                throw new BoltException("page %d: entry %d is no bucket".formatted(leaf.id(), index));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: entry %d is no bucket", leaf.id(), index));
             }
             visitor.bucket(name);
             long root = ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN).getLong();
@@ -85,11 +86,11 @@ final class TreeWalk {
                     ? new BoltPage(leaf.id(), Arrays.copyOfRange(value, BoltFormat.BUCKET_BYTES, value.length))
                     : page(root);
             if (root == 0 && !top.isLeaf()) {
-                throw new BoltException("page %d: a bucket within its entry has branches".formatted(leaf.id()));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: a bucket within its entry has branches", leaf.id()));
             }
             walk(top, new Bounds(null, null), 0, (page, i, key) -> {
                 if (page.isBucket(i)) {
-                    throw new BoltException("page %d: a bucket within a bucket".formatted(page.id()));
+                    throw new BoltException(String.format(Locale.ROOT, "page %d: a bucket within a bucket", page.id()));
                 }
                 visitor.entry(key, page.value(i));
             });

@@ -1,5 +1,6 @@
 package io.metastore.storage.cluster;
 
+import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.List;
 
@@ -66,6 +67,6 @@ public record Member(long id, String name, List<String> peerUrls, List<String> c
 
     @Override
     public String toString() {
-        return "member %x %s%s %s".formatted(id, name, learner ? " (learner)" : "", peerUrls);
+        return String.format(Locale.ROOT, "member %x %s%s %s", id, name, learner ? " (learner)" : "", peerUrls);
     }
 }

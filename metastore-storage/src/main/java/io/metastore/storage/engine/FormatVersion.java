@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +23,11 @@ final class FormatVersion {
         }
         int version = stored.length == Integer.BYTES ? ByteBuffer.wrap(stored).getInt() : -1;
         if (version < 1) {
-            throw new EngineException("%s: the format version is damaged".formatted(where));
+            throw new EngineException(String.format(Locale.ROOT, "%s: the format version is damaged", where));
         }
         if (version > CURRENT) {
             throw new EngineException(
-                    "%s has format version %d; this release reads up to version %d. Start it with the release that wrote it"
-                            .formatted(where, version, CURRENT));
+                    String.format(Locale.ROOT, "%s has format version %d; this release reads up to version %d. Start it with the release that wrote it", where, version, CURRENT));
         }
         if (version < CURRENT) {
             write(engine); // all that is there can be read, but what follows cannot be by the older release

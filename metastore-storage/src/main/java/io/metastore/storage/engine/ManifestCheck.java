@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -51,7 +52,7 @@ final class ManifestCheck {
             int type = Byte.toUnsignedInt(block.get(at + TYPE_AT));
             if (RECYCLABLE_TYPES.contains(type)) {
                 throw new IOException(
-                        "%s is damaged: a record of type %d at offset %d".formatted(manifest, type, start + at));
+                        String.format(Locale.ROOT, "%s is damaged: a record of type %d at offset %d", manifest, type, start + at));
             }
             at += HEADER_BYTES + Short.toUnsignedInt(block.getShort(at + LENGTH_AT));
         }

@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Locale;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -93,7 +94,7 @@ public final class MemoryEngine implements KvEngine {
                 out.writeLong(checked.getChecksum().getValue());
             }
         } catch (IOException failure) {
-            throw new EngineException("checkpoint to %s failed".formatted(directory), failure);
+            throw new EngineException(String.format(Locale.ROOT, "checkpoint to %s failed", directory), failure);
         }
     }
 
@@ -110,10 +111,10 @@ public final class MemoryEngine implements KvEngine {
             }
             long sum = checked.getChecksum().getValue();
             if (in.readLong() != sum) {
-                throw new EngineException("checkpoint %s is damaged".formatted(checkpoint));
+                throw new EngineException(String.format(Locale.ROOT, "checkpoint %s is damaged", checkpoint));
             }
         } catch (IOException failure) {
-            throw new EngineException("restore from %s failed".formatted(checkpoint), failure);
+            throw new EngineException(String.format(Locale.ROOT, "restore from %s failed", checkpoint), failure);
         }
         writeLock.lock();
         try {

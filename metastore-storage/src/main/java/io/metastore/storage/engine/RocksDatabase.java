@@ -70,7 +70,7 @@ final class RocksDatabase implements AutoCloseable {
                 families[id] = handles.get(id);
                 if (families[id].getID() != id) {
                     throw new EngineException(
-                            "%s: column family %d where %d belongs".formatted(directory, families[id].getID(), id));
+                            String.format(Locale.ROOT, "%s: column family %d where %d belongs", directory, families[id].getID(), id));
                 }
             }
             reads = own(new ReadOptions());
@@ -91,7 +91,7 @@ final class RocksDatabase implements AutoCloseable {
             return new RocksDatabase(directory, config);
         } catch (RocksDBException | IOException failure) {
             throw new EngineException(
-                    "cannot open the state in %s: %s".formatted(directory, failure.getMessage()), failure);
+                    String.format(Locale.ROOT, "cannot open the state in %s: %s", directory, failure.getMessage()), failure);
         }
     }
 

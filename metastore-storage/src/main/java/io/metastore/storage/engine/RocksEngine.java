@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,7 +146,7 @@ public final class RocksEngine implements KvEngine {
         cancelCompactions();
         Replacement replacement = Replacement.prepare(directory, checkpoint);
         if (!guard.exclude(PATIENCE_WITH_USERS)) {
-            throw new EngineException("restore: %d readers of the state did not end".formatted(guard.users()));
+            throw new EngineException(String.format(Locale.ROOT, "restore: %d readers of the state did not end", guard.users()));
         }
         try {
             closeDatabase();
@@ -200,7 +201,7 @@ public final class RocksEngine implements KvEngine {
         }
         if (!guard.awaitNoUsers(PATIENCE_WITH_USERS)) {
             // Leaking is better than freeing memory that someone is reading.
-            throw new EngineException("close: %d readers of the state did not end".formatted(guard.users()));
+            throw new EngineException(String.format(Locale.ROOT, "close: %d readers of the state did not end", guard.users()));
         }
         try {
             if (abandoned) {
@@ -270,7 +271,7 @@ public final class RocksEngine implements KvEngine {
     }
 
     private EngineException failed(String what, RocksDBException failure) {
-        return new EngineException("%s: %s failed: %s".formatted(directory, what, failure.getMessage()), failure);
+        return new EngineException(String.format(Locale.ROOT, "%s: %s failed: %s", directory, what, failure.getMessage()), failure);
     }
 
     /** What is to be thrown by a read; told first where it is the disk's fault. */

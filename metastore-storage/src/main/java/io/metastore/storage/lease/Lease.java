@@ -1,5 +1,6 @@
 package io.metastore.storage.lease;
 
+import java.util.Locale;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
@@ -27,7 +28,7 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
             throw new IllegalArgumentException("a lease needs an id");
         }
         if (ttlSeconds > MAX_TTL_SECONDS) {
-            throw new IllegalArgumentException("lease %d: ttl %d".formatted(id, ttlSeconds));
+            throw new IllegalArgumentException(String.format(Locale.ROOT, "lease %d: ttl %d", id, ttlSeconds));
         }
     }
 

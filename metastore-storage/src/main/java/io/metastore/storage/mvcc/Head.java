@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
@@ -86,7 +87,7 @@ public final class Head {
                     lease = number;
                 }
                 default ->
-                    throw new IllegalStateException("damaged record %s: tag %d".formatted(record.revision(), tag));
+                    throw new IllegalStateException(String.format(Locale.ROOT, "damaged record %s: tag %d", record.revision(), tag));
             }
             at = next;
         }
@@ -177,7 +178,7 @@ public final class Head {
             return this;
         }
         if (history == null) {
-            throw new IllegalStateException("no history to read %s from".formatted(this));
+            throw new IllegalStateException(String.format(Locale.ROOT, "no history to read %s from", this));
         }
         return history.fill(this);
     }
@@ -190,7 +191,7 @@ public final class Head {
     /** Array in which the marshaled KeyValue lies from {@link #offset} on, {@link #keyValueLength} bytes. */
     byte[] buffer() {
         if (buffer == null) {
-            throw new IllegalStateException("the bytes of %s are not here".formatted(record.revision()));
+            throw new IllegalStateException(String.format(Locale.ROOT, "the bytes of %s are not here", record.revision()));
         }
         return buffer;
     }
@@ -229,6 +230,6 @@ public final class Head {
 
     @Override
     public String toString() {
-        return "%s@%s%s".formatted(key(), record.revision(), isTombstone() ? "t" : "");
+        return String.format(Locale.ROOT, "%s@%s%s", key(), record.revision(), isTombstone() ? "t" : "");
     }
 }

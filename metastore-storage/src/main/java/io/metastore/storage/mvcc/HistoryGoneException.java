@@ -1,10 +1,11 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 /** A record that a reader needs was erased: the compact mark has passed the reader. Never leaves the package. */
 final class HistoryGoneException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     HistoryGoneException(Head head) {
-        super("the record of %s is erased".formatted(head), null, false, false);
+        super(String.format(Locale.ROOT, "the record of %s is erased", head), null, false, false);
     }
 }

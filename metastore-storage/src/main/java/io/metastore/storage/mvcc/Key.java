@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -77,7 +78,7 @@ public final class Key implements Comparable<Key> {
             if (b > ' ' && b < 0x7f && b != '\\') {
                 text.append((char) b);
             } else {
-                text.append("\\x%02x".formatted(b));
+                text.append(String.format(Locale.ROOT, "\\x%02x", b));
             }
         }
         return text.toString();

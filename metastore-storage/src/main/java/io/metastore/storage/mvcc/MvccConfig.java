@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import java.time.Duration;
 
 /**
@@ -40,8 +41,7 @@ public record MvccConfig(
                 || hashedRecords < 0
                 || maxWholeBytes < 0) {
             throw new IllegalArgumentException(
-                    "cache %d bytes, file beside it %d bytes, reads %d bytes, compaction batch %d, pause %s, hashed records %d, whole up to %d bytes"
-                            .formatted(
+                    String.format(Locale.ROOT, "cache %d bytes, file beside it %d bytes, reads %d bytes, compaction batch %d, pause %s, hashed records %d, whole up to %d bytes", 
                                     cacheBytes,
                                     spillBytes,
                                     maxReadBytes,

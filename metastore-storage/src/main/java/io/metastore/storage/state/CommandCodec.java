@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
@@ -156,7 +157,7 @@ public final class CommandCodec {
         LogEntry parsed = parse(entry);
         if (parsed.getFormat() != FORMAT || !parsed.getUnknownFields().isEmpty()) {
             throw new UnreadableEntryException(
-                    "a log entry of format %d; this release reads format %d".formatted(parsed.getFormat(), FORMAT));
+                    String.format(Locale.ROOT, "a log entry of format %d; this release reads format %d", parsed.getFormat(), FORMAT));
         }
         List<Command> commands = new ArrayList<>(parsed.getCommandsCount());
         try {
@@ -194,7 +195,7 @@ public final class CommandCodec {
             return LogEntry.parseFrom(inputOf(entry));
         } catch (IOException damaged) {
             throw new UnreadableEntryException(
-                    "a log entry of %d bytes is no entry".formatted(entry.remaining()), damaged);
+                    String.format(Locale.ROOT, "a log entry of %d bytes is no entry", entry.remaining()), damaged);
         }
     }
 
@@ -344,7 +345,6 @@ public final class CommandCodec {
     }
 
     private static UnreadableEntryException unknown(LogCommand command) {
-        return new UnreadableEntryException("a command this release does not know: fields %s beside %s"
-                .formatted(command.getUnknownFields().asMap().keySet(), command.getCommandCase()));
+        return new UnreadableEntryException(String.format(Locale.ROOT, "a command this release does not know: fields %s beside %s", command.getUnknownFields().asMap().keySet(), command.getCommandCase()));
     }
 }

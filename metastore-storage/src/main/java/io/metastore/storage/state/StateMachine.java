@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.storage.auth.AuthStore;
@@ -119,7 +120,7 @@ public final class StateMachine implements AutoCloseable {
     public void commit(long index, long term) {
         AppliedMark mark = new AppliedMark(index, term);
         if (index <= applied.index() || term < applied.term()) {
-            throw new IllegalStateException("commit of %s after %s".formatted(mark, applied));
+            throw new IllegalStateException(String.format(Locale.ROOT, "commit of %s after %s", mark, applied));
         }
         mark.write(writer.batch());
         List<Change> changes = writer.commit();

@@ -1,5 +1,6 @@
 package io.metastore.storage.bolt;
 
+import java.util.Locale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +39,7 @@ final class BoltFixture {
                 stream.pause();
             }
             if (out.size() != stream.totalBytes()) {
-                throw new AssertionError("%d bytes of %d".formatted(out.size(), stream.totalBytes()));
+                throw new AssertionError(String.format(Locale.ROOT, "%d bytes of %d", out.size(), stream.totalBytes()));
             }
         }
         return out.toByteArray();

@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Locale;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -84,7 +85,7 @@ abstract class EngineContractTest {
         EngineBatch batch = engine.newBatch();
         int count = 100_000;
         for (int i = 0; i < count; i++) {
-            batch.put(Bucket.KV, bytes("%06d".formatted(i)), new byte[100]);
+            batch.put(Bucket.KV, bytes(String.format(Locale.ROOT, "%06d", i)), new byte[100]);
         }
         batch.delete(Bucket.KV, bytes("000000"));
         assertThat(batch.bytes()).isGreaterThan(count * 100);

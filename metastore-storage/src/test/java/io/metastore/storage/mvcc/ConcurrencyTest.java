@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -163,10 +164,10 @@ class ConcurrencyTest {
     }
 
     private static Key account(int number) {
-        return Key.of("account/%03d".formatted(number));
+        return Key.of(String.format(Locale.ROOT, "account/%03d", number));
     }
 
     private static Key ticket(int number) {
-        return Key.of("ticket/%06d".formatted(number));
+        return Key.of(String.format(Locale.ROOT, "ticket/%06d", number));
     }
 }

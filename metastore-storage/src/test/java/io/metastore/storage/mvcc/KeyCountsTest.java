@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,12 +36,12 @@ class KeyCountsTest {
             store.apply(txn -> {
                 for (int i = random.nextInt(600); i > 0; i--) {
                     int n = random.nextBoolean() ? random.nextInt(space) : Math.min(space, dense + random.nextInt(400));
-                    String key = "%05d".formatted(n);
+                    String key = String.format(Locale.ROOT, "%05d", n);
                     if (grows) {
                         txn.put(Key.of(key), ByteString.EMPTY, 0);
                         model.add(key);
                     } else {
-                        String end = "%05d".formatted(n + random.nextInt(60));
+                        String end = String.format(Locale.ROOT, "%05d", n + random.nextInt(60));
                         txn.deleteRange(new KeyRange(Key.of(key), Key.of(end)), null);
                         if (key.compareTo(end) < 0) {
                             model.subSet(key, end).clear();
@@ -58,8 +59,8 @@ class KeyCountsTest {
                 default -> {}
             }
             for (int i = 0; i < 5; i++) {
-                String from = "%05d".formatted(random.nextInt(space));
-                String to = "%05d".formatted(random.nextInt(space + 10));
+                String from = String.format(Locale.ROOT, "%05d", random.nextInt(space));
+                String to = String.format(Locale.ROOT, "%05d", random.nextInt(space + 10));
                 long expected = from.compareTo(to) < 0 ? model.subSet(from, to).size() : 0;
                 assertThat(store.mvcc.count(new KeyRange(Key.of(from), Key.of(to)), 0))
                         .isEqualTo(expected);
@@ -83,10 +84,10 @@ class KeyCountsTest {
                 for (int i = random.nextInt(100); i > 0; i--) {
                     int n = random.nextInt(3000);
                     if (random.nextInt(3) > 0) {
-                        txn.put(Key.of("%05d".formatted(n)), ByteString.EMPTY, 0);
+                        txn.put(Key.of(String.format(Locale.ROOT, "%05d", n)), ByteString.EMPTY, 0);
                         model.add(n);
                     } else {
-                        txn.deleteRange(KeyRange.ofKey(Key.of("%05d".formatted(n))), null);
+                        txn.deleteRange(KeyRange.ofKey(Key.of(String.format(Locale.ROOT, "%05d", n))), null);
                         model.remove(n);
                     }
                 }
@@ -109,7 +110,7 @@ class KeyCountsTest {
             int base = 1000 * i;
             store.apply(txn -> {
                 for (int n = base; n < base + 1000; n++) {
-                    txn.put(Key.of("%06d".formatted(n)), ByteString.EMPTY, 0);
+                    txn.put(Key.of(String.format(Locale.ROOT, "%06d", n)), ByteString.EMPTY, 0);
                 }
             });
         }
@@ -199,7 +200,7 @@ class KeyCountsTest {
     private static void putWave(StoreFixture store, int wave) {
         store.apply(txn -> {
             for (int client = 0; client < 1000; client++) {
-                txn.put(Key.of("%03d/%d".formatted(client, wave)), ByteString.EMPTY, 0);
+                txn.put(Key.of(String.format(Locale.ROOT, "%03d/%d", client, wave)), ByteString.EMPTY, 0);
             }
         });
     }

@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -215,8 +216,7 @@ class MvccVectorsTest {
             return "none";
         }
         KeyValue kv = response.getKvs(0);
-        return "%s=%s create %d mod %d version %d"
-                .formatted(
+        return String.format(Locale.ROOT, "%s=%s create %d mod %d version %d", 
                         kv.getKey().toStringUtf8(),
                         kv.getValue().toStringUtf8(),
                         kv.getCreateRevision(),

@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -75,7 +76,7 @@ class PrefixReaderTest {
             int number = tenant;
             store.apply(txn -> {
                 for (int i = 0; i < 3000; i++) {
-                    txn.put(Key.of("/t%02d/%05d".formatted(number, i)), ByteString.copyFrom(new byte[100]), 0);
+                    txn.put(Key.of(String.format(Locale.ROOT, "/t%02d/%05d", number, i)), ByteString.copyFrom(new byte[100]), 0);
                 }
             });
         }
@@ -136,7 +137,7 @@ class PrefixReaderTest {
     void whenTimeIsUpItCountsWithoutLooking() {
         store.apply(txn -> {
             for (int i = 0; i < 2000; i++) {
-                txn.put(Key.of("/t%d/%05d".formatted(i % 2, i)), ByteString.EMPTY, 0);
+                txn.put(Key.of(String.format(Locale.ROOT, "/t%d/%05d", i % 2, i)), ByteString.EMPTY, 0);
             }
         });
         long[] now = {0};

@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.storage.auth.AuthChanges;
@@ -103,8 +104,7 @@ class AuthReplayTest {
 
     private static String verdict(Outcome outcome) {
         if (outcome instanceof Outcome.Applied applied) {
-            return "applied at %d: %s"
-                    .formatted(
+            return String.format(Locale.ROOT, "applied at %d: %s", 
                             applied.revision(),
                             HexFormat.of().formatHex(applied.body().toByteArray()));
         }

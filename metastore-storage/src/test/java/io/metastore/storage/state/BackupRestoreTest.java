@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -314,8 +315,7 @@ class BackupRestoreTest {
                     @Override
                     public void entry(byte[] key, byte[] value) {
                         if (bucket.startsWith("members")) {
-                            told.add("%s %s %s"
-                                    .formatted(
+                            told.add(String.format(Locale.ROOT, "%s %s %s", 
                                             bucket,
                                             new String(key, StandardCharsets.UTF_8),
                                             new String(value, StandardCharsets.UTF_8)));

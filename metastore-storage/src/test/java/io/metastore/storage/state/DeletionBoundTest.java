@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
@@ -23,9 +24,9 @@ class DeletionBoundTest {
     @BeforeEach
     void fill() {
         for (int txn = 0; txn < TXNS; txn++) {
-            StringBuilder puts = new StringBuilder("then put k%04d=1".formatted(txn * PUTS));
+            StringBuilder puts = new StringBuilder(String.format(Locale.ROOT, "then put k%04d=1", txn * PUTS));
             for (int i = 1; i < PUTS; i++) {
-                puts.append(", put k%04d=1".formatted(txn * PUTS + i));
+                puts.append(String.format(Locale.ROOT, ", put k%04d=1", txn * PUTS + i));
             }
             machine.applied(Commands.txn(puts.toString()));
         }

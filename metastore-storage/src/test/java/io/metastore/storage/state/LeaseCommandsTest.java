@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.EtcdError;
@@ -85,7 +86,7 @@ class LeaseCommandsTest {
     void leasesWhoseIdsAreNeighboursDoNotShareKeys() {
         for (long id : new long[] {-1, 1, 2, Long.MAX_VALUE, Long.MIN_VALUE}) {
             machine.applied(Commands.grant(id, 60));
-            machine.put("k%d lease=%d".formatted(id, id));
+            machine.put(String.format(Locale.ROOT, "k%d lease=%d", id, id));
         }
         for (long id : new long[] {-1, 1, 2, Long.MAX_VALUE, Long.MIN_VALUE}) {
             assertAttached(id, "k" + id);

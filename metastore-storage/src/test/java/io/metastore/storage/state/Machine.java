@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.metastore.api.EtcdError;
@@ -123,7 +124,7 @@ final class Machine implements AutoCloseable {
 
     private static void assertThatSizeIsRight(ResponseBody body) {
         if (body.size() != body.toByteArray().length) {
-            throw new AssertionError("says %d bytes, has %d".formatted(body.size(), body.toByteArray().length));
+            throw new AssertionError(String.format(Locale.ROOT, "says %d bytes, has %d", body.size(), body.toByteArray().length));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
@@ -85,7 +86,7 @@ final class RandomCommands {
             case 97 ->
                 new Command.PublishMember(new Member(
                         random.nextInt(3) - 1L, "m" + random.nextInt(3), List.of("http://p"), List.of(), false));
-            case 98 -> new Command.SetClusterVersion("3.%d.0".formatted(random.nextInt(8)));
+            case 98 -> new Command.SetClusterVersion(String.format(Locale.ROOT, "3.%d.0", random.nextInt(8)));
             default -> new Command.NoOp();
         };
     }

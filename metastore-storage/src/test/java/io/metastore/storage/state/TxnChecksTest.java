@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -124,8 +125,8 @@ class TxnChecksTest {
     void tenThousandOperationsAreCheckedQuickly() {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = 0; i < 10_000; i++) {
-            txn.addSuccess(Txns.op("put k%05d".formatted(i)));
-            txn.addSuccess(Txns.op("delete [l%05d,l%05dx)".formatted(i, i)));
+            txn.addSuccess(Txns.op(String.format(Locale.ROOT, "put k%05d", i)));
+            txn.addSuccess(Txns.op(String.format(Locale.ROOT, "delete [l%05d,l%05dx)", i, i)));
         }
 
         expect(() -> TxnChecks.check(txn.build(), 20_000), null);

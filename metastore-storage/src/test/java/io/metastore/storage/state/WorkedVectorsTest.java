@@ -1,5 +1,6 @@
 package io.metastore.storage.state;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -96,7 +97,7 @@ class WorkedVectorsTest {
 
         assertThat(machine.applied(Commands.revoke(7)).revision()).isEqualTo(revision + 1);
         assertThat(machine.events)
-                .containsExactly("DELETE d@%d.0".formatted(revision + 1), "DELETE e@%d.1".formatted(revision + 1));
+                .containsExactly(String.format(Locale.ROOT, "DELETE d@%d.0", revision + 1), String.format(Locale.ROOT, "DELETE e@%d.1", revision + 1));
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.metastore.storage.backup;
 
-import java.util.Locale;
 import io.metastore.storage.cluster.Member;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** Members as etcd stores them: in Go's JSON (etcd: membership/member.go, raftpb.ConfState). */

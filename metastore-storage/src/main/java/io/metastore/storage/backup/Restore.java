@@ -1,6 +1,5 @@
 package io.metastore.storage.backup;
 
-import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.Role;
@@ -23,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongConsumer;
 
@@ -84,7 +84,8 @@ public final class Restore {
             scheduledCompaction = newest + bumpRevision;
         }
         if (emptyRevision > Math.max(history.newest(), scheduledCompaction)) {
-            throw new DamagedSnapshotException(String.format(Locale.ROOT, "the record at revision %d has no key", emptyRevision));
+            throw new DamagedSnapshotException(
+                    String.format(Locale.ROOT, "the record at revision %d has no key", emptyRevision));
         }
         history.finish(new CompactionMarks(Math.max(scheduledCompaction, finishedCompaction), finishedCompaction));
         lessor.detachFromUnknown(batch);
@@ -102,7 +103,8 @@ public final class Restore {
 
     private static long revisionOf(byte[] key) throws DamagedSnapshotException {
         if (key.length < REVISION_BYTES || key[Long.BYTES] != '_') {
-            throw new DamagedSnapshotException(String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
+            throw new DamagedSnapshotException(
+                    String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
         }
         return ByteBuffer.wrap(key).getLong();
     }
@@ -145,7 +147,8 @@ public final class Restore {
             try {
                 take(key, value);
             } catch (RuntimeException | InvalidProtocolBufferException damaged) {
-                throw new DamagedSnapshotException(String.format(Locale.ROOT, "bucket %s: %s", bucket, damaged.getMessage()), damaged);
+                throw new DamagedSnapshotException(
+                        String.format(Locale.ROOT, "bucket %s: %s", bucket, damaged.getMessage()), damaged);
             }
             bytes += key.length + value.length;
             if (bytes - told >= PROGRESS_STEP) {

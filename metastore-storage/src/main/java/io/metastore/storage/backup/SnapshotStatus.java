@@ -1,6 +1,5 @@
 package io.metastore.storage.backup;
 
-import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.bolt.BoltFile;
@@ -9,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
+import java.util.Locale;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
@@ -67,7 +67,8 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
 
         private void change(byte[] key, byte[] value) throws DamagedSnapshotException {
             if (key.length < REVISION_BYTES) {
-                throw new DamagedSnapshotException(String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
+                throw new DamagedSnapshotException(
+                        String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
             }
             revision = ByteBuffer.wrap(key).getLong();
             try {
@@ -78,7 +79,8 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
                     live.remove(of);
                 }
             } catch (InvalidProtocolBufferException damaged) {
-                throw new DamagedSnapshotException(String.format(Locale.ROOT, "the record at revision %d is none", revision), damaged);
+                throw new DamagedSnapshotException(
+                        String.format(Locale.ROOT, "the record at revision %d is none", revision), damaged);
             }
         }
     }

@@ -1,6 +1,5 @@
 package io.metastore.storage.bolt;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -8,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.BitSet;
+import java.util.Locale;
 
 /**
  * A bbolt database file, read only. What is read is checked on the way: a damaged file ends in a {@link BoltException}, whatever
@@ -38,7 +38,12 @@ public final class BoltFile implements AutoCloseable {
             BoltMeta meta = newestMeta(channel);
             long fits = channel.size() / meta.pageBytes();
             if (meta.pages() <= BoltFormat.META_PAGES || meta.pages() > Math.min(fits, Integer.MAX_VALUE)) {
-                throw new BoltException(String.format(Locale.ROOT, "file size too small: %d pages of %d bytes, but the database has %d", fits, meta.pageBytes(), meta.pages()));
+                throw new BoltException(String.format(
+                        Locale.ROOT,
+                        "file size too small: %d pages of %d bytes, but the database has %d",
+                        fits,
+                        meta.pageBytes(),
+                        meta.pages()));
             }
             return new BoltFile(channel, meta);
         } catch (IOException | RuntimeException failure) {
@@ -97,7 +102,8 @@ public final class BoltFile implements AutoCloseable {
         }
         long length = count * meta.pageBytes();
         if (length > Integer.MAX_VALUE - 8) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: %d bytes are too many for a page", id, length));
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: %d bytes are too many for a page", id, length));
         }
         byte[] bytes = new byte[(int) length];
         if (read(channel, id * meta.pageBytes(), bytes) < bytes.length) {
@@ -158,8 +164,8 @@ public final class BoltFile implements AutoCloseable {
         ByteBuffer list = ByteBuffer.wrap(read(meta.freelistPage(), 1)).order(ByteOrder.LITTLE_ENDIAN);
         int kind = Short.toUnsignedInt(list.getShort(Long.BYTES));
         if (kind != BoltFormat.FREELIST) {
-            throw new BoltException(
-                    String.format(Locale.ROOT, "page %d: invalid type: %#x where the freelist belongs", meta.freelistPage(), kind));
+            throw new BoltException(String.format(
+                    Locale.ROOT, "page %d: invalid type: %#x where the freelist belongs", meta.freelistPage(), kind));
         }
         long more = Integer.toUnsignedLong(list.getInt(BoltFormat.HEADER_BYTES - Integer.BYTES));
         list = ByteBuffer.wrap(read(meta.freelistPage(), more + 1)).order(ByteOrder.LITTLE_ENDIAN);
@@ -169,7 +175,8 @@ public final class BoltFile implements AutoCloseable {
             count = list.getLong();
         }
         if (count < 0 || count > list.remaining() / Long.BYTES) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: %d free pages do not fit", meta.freelistPage(), count));
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: %d free pages do not fit", meta.freelistPage(), count));
         }
         for (long i = 0; i < count; i++) {
             long id = list.getLong();

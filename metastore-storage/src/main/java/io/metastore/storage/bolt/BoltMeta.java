@@ -1,8 +1,8 @@
 package io.metastore.storage.bolt;
 
-import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Locale;
 
 /** What a meta page says of its file; of the two, the valid one with the higher txid counts. */
 record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, long txid) {

@@ -1,9 +1,9 @@
 package io.metastore.storage.bolt;
 
-import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Locale;
 
 /** A branch or leaf page as it was read. Whatever its numbers say, nothing outside of its bytes is looked at. */
 final class BoltPage {
@@ -27,7 +27,8 @@ final class BoltPage {
             throw new BoltException(String.format(Locale.ROOT, "page %d: invalid type: %#x", id, kind));
         }
         if (BoltFormat.HEADER_BYTES + (long) count * BoltFormat.ELEMENT_BYTES > bytes.length) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: %d elements do not fit %d bytes", id, count, bytes.length));
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: %d elements do not fit %d bytes", id, count, bytes.length));
         }
         if (kind == BoltFormat.BRANCH && count == 0) {
             throw new BoltException(String.format(Locale.ROOT, "page %d: a branch without children", id));
@@ -76,7 +77,8 @@ final class BoltPage {
         long from = element + Integer.toUnsignedLong(numbers.getInt(element + positionAt)) + skipped;
         long to = from + Integer.toUnsignedLong(numbers.getInt(element + lengthAt));
         if (to > bytes.length) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: an element reaches to byte %d of %d", id, to, bytes.length));
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: an element reaches to byte %d of %d", id, to, bytes.length));
         }
         return Arrays.copyOfRange(bytes, (int) from, (int) to);
     }

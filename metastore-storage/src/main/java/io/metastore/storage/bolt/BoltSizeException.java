@@ -1,6 +1,7 @@
 package io.metastore.storage.bolt;
 
 import java.util.Locale;
+
 /** A bucket has more than its {@link BoltSize} said. Its file cannot be ended: how long it is stands at its start. */
 public final class BoltSizeException extends RuntimeException {
     private static final long serialVersionUID = 1;

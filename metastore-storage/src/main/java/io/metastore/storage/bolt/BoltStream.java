@@ -1,10 +1,10 @@
 package io.metastore.storage.bolt;
 
-import java.util.Locale;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,8 @@ public final class BoltStream implements AutoCloseable {
         this.buckets = buckets;
         this.rootSize = BoltSize.of(() -> new RootEntries(buckets, roots));
         if (rootSize.pages() > 1) {
-            throw new IllegalArgumentException(String.format(Locale.ROOT, "%d buckets are more than a page names", buckets.size()));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "%d buckets are more than a page names", buckets.size()));
         }
         long rootPage = FREELIST_PAGE + 1;
         for (BoltBucket bucket : buckets) {

@@ -1,9 +1,9 @@
 package io.metastore.storage.bolt;
 
-import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Locale;
 
 /** A leaf or branch page that is being filled. */
 final class OpenPage {

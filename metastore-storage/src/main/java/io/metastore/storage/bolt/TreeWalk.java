@@ -1,11 +1,11 @@
 package io.metastore.storage.bolt;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +50,8 @@ final class TreeWalk {
         for (int i = 0; i < page.count(); i++) {
             byte[] key = page.key(i);
             if (!bounds.contains(key) || (previous != null && Arrays.compareUnsigned(previous, key) >= 0)) {
-                throw new BoltException(String.format(Locale.ROOT, "page %d: key %d is not in its place", page.id(), i));
+                throw new BoltException(
+                        String.format(Locale.ROOT, "page %d: key %d is not in its place", page.id(), i));
             }
             previous = key;
             if (page.isLeaf()) {
@@ -86,7 +87,8 @@ final class TreeWalk {
                     ? new BoltPage(leaf.id(), Arrays.copyOfRange(value, BoltFormat.BUCKET_BYTES, value.length))
                     : page(root);
             if (root == 0 && !top.isLeaf()) {
-                throw new BoltException(String.format(Locale.ROOT, "page %d: a bucket within its entry has branches", leaf.id()));
+                throw new BoltException(
+                        String.format(Locale.ROOT, "page %d: a bucket within its entry has branches", leaf.id()));
             }
             walk(top, new Bounds(null, null), 0, (page, i, key) -> {
                 if (page.isBucket(i)) {

@@ -1,8 +1,8 @@
 package io.metastore.storage.cluster;
 
-import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * One who belongs to the cluster.

@@ -1,6 +1,7 @@
 package io.metastore.storage.engine;
 
 import java.util.Locale;
+
 /**
  * How much memory outside the heap the engine may use, and how it uses the disk.
  *
@@ -16,12 +17,15 @@ public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobByte
 
     public EngineConfig {
         if (writeBufferBytes < MEBIBYTE || nativeBytes < writeBufferBytes) {
-            throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "native memory %d bytes, of which write buffers %d: at least 1 MiB of buffers", nativeBytes, writeBufferBytes));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "native memory %d bytes, of which write buffers %d: at least 1 MiB of buffers",
+                    nativeBytes,
+                    writeBufferBytes));
         }
         if (blobBytes < 1 || backgroundJobs < 1) {
-            throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "blob threshold %d, background jobs %d: must be positive", blobBytes, backgroundJobs));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT, "blob threshold %d, background jobs %d: must be positive", blobBytes, backgroundJobs));
         }
     }
 

@@ -1,8 +1,8 @@
 package io.metastore.storage.engine;
 
-import java.util.Locale;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The record that says how the state is laid out, so that no release misreads what a later one wrote. */
@@ -26,8 +26,12 @@ final class FormatVersion {
             throw new EngineException(String.format(Locale.ROOT, "%s: the format version is damaged", where));
         }
         if (version > CURRENT) {
-            throw new EngineException(
-                    String.format(Locale.ROOT, "%s has format version %d; this release reads up to version %d. Start it with the release that wrote it", where, version, CURRENT));
+            throw new EngineException(String.format(
+                    Locale.ROOT,
+                    "%s has format version %d; this release reads up to version %d. Start it with the release that wrote it",
+                    where,
+                    version,
+                    CURRENT));
         }
         if (version < CURRENT) {
             write(engine); // all that is there can be read, but what follows cannot be by the older release

@@ -1,6 +1,5 @@
 package io.metastore.storage.engine;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -8,6 +7,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -51,8 +51,8 @@ final class ManifestCheck {
         while (at + HEADER_BYTES <= block.limit()) {
             int type = Byte.toUnsignedInt(block.get(at + TYPE_AT));
             if (RECYCLABLE_TYPES.contains(type)) {
-                throw new IOException(
-                        String.format(Locale.ROOT, "%s is damaged: a record of type %d at offset %d", manifest, type, start + at));
+                throw new IOException(String.format(
+                        Locale.ROOT, "%s is damaged: a record of type %d at offset %d", manifest, type, start + at));
             }
             at += HEADER_BYTES + Short.toUnsignedInt(block.getShort(at + LENGTH_AT));
         }

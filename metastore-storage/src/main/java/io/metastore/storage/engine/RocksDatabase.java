@@ -69,8 +69,8 @@ final class RocksDatabase implements AutoCloseable {
                 // Batches name column families by number: RocksDB's default one, which stays empty, then our buckets.
                 families[id] = handles.get(id);
                 if (families[id].getID() != id) {
-                    throw new EngineException(
-                            String.format(Locale.ROOT, "%s: column family %d where %d belongs", directory, families[id].getID(), id));
+                    throw new EngineException(String.format(
+                            Locale.ROOT, "%s: column family %d where %d belongs", directory, families[id].getID(), id));
                 }
             }
             reads = own(new ReadOptions());
@@ -91,7 +91,8 @@ final class RocksDatabase implements AutoCloseable {
             return new RocksDatabase(directory, config);
         } catch (RocksDBException | IOException failure) {
             throw new EngineException(
-                    String.format(Locale.ROOT, "cannot open the state in %s: %s", directory, failure.getMessage()), failure);
+                    String.format(Locale.ROOT, "cannot open the state in %s: %s", directory, failure.getMessage()),
+                    failure);
         }
     }
 
@@ -167,6 +168,9 @@ final class RocksDatabase implements AutoCloseable {
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
                 .setParanoidChecks(true)
+                .setMaxOpenFiles(OpenFileLimit.forThisProcess())
+                // Each shard rounds its share of the limit up, and the default is 64 shards.
+                .setTableCacheNumshardbits(2)
                 .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 .setWriteBufferManager(buffers)
                 .setMaxBackgroundJobs(config.backgroundJobs())

@@ -1,10 +1,10 @@
 package io.metastore.storage.engine;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -146,7 +146,8 @@ public final class RocksEngine implements KvEngine {
         cancelCompactions();
         Replacement replacement = Replacement.prepare(directory, checkpoint);
         if (!guard.exclude(PATIENCE_WITH_USERS)) {
-            throw new EngineException(String.format(Locale.ROOT, "restore: %d readers of the state did not end", guard.users()));
+            throw new EngineException(
+                    String.format(Locale.ROOT, "restore: %d readers of the state did not end", guard.users()));
         }
         try {
             closeDatabase();
@@ -201,7 +202,8 @@ public final class RocksEngine implements KvEngine {
         }
         if (!guard.awaitNoUsers(PATIENCE_WITH_USERS)) {
             // Leaking is better than freeing memory that someone is reading.
-            throw new EngineException(String.format(Locale.ROOT, "close: %d readers of the state did not end", guard.users()));
+            throw new EngineException(
+                    String.format(Locale.ROOT, "close: %d readers of the state did not end", guard.users()));
         }
         try {
             if (abandoned) {
@@ -271,7 +273,8 @@ public final class RocksEngine implements KvEngine {
     }
 
     private EngineException failed(String what, RocksDBException failure) {
-        return new EngineException(String.format(Locale.ROOT, "%s: %s failed: %s", directory, what, failure.getMessage()), failure);
+        return new EngineException(
+                String.format(Locale.ROOT, "%s: %s failed: %s", directory, what, failure.getMessage()), failure);
     }
 
     /** What is to be thrown by a read; told first where it is the disk's fault. */

@@ -1,10 +1,10 @@
 package io.metastore.storage.lease;
 
-import java.util.Locale;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Locale;
 
 /**
  * A lease as the log has granted it. How much of its time is left is known to the leader's {@link ExpiryQueue} alone.

@@ -1,9 +1,9 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.Locale;
 
 /**
  * Puts a {@link ResponseBody} together from small fields and from stored bytes, which it refers to and does not copy.
@@ -180,7 +180,8 @@ public final class BodyBuilder {
         @Override
         public void writeTo(OutputStream target) throws IOException {
             if (size > ResponseBody.MAX_BYTES) {
-                throw new IOException(String.format(Locale.ROOT, "a body of %d bytes, which is more than can be sent", size));
+                throw new IOException(
+                        String.format(Locale.ROOT, "a body of %d bytes, which is more than can be sent", size));
             }
             for (int i = 0; i < parts.length; i++) {
                 target.write(parts[i], offsets[i], lengths[i]);

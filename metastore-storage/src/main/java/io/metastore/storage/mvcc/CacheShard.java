@@ -189,7 +189,8 @@ final class CacheShard {
                 if (region != null) {
                     region.remove(hash);
                 }
-            } else if (RecordHeader.kindOf(records.chunk(position)[records.payloadAt(position)]) == RecordHeader.Kind.TOMBSTONE) {
+            } else if (RecordHeader.kindOf(records.chunk(position)[records.payloadAt(position)])
+                    == RecordHeader.Kind.TOMBSTONE) {
                 records.remove(position);
                 if (region != null) {
                     region.remove(hash);

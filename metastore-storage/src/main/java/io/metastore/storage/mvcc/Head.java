@@ -1,10 +1,10 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,7 +87,8 @@ public final class Head {
                     lease = number;
                 }
                 default ->
-                    throw new IllegalStateException(String.format(Locale.ROOT, "damaged record %s: tag %d", record.revision(), tag));
+                    throw new IllegalStateException(
+                            String.format(Locale.ROOT, "damaged record %s: tag %d", record.revision(), tag));
             }
             at = next;
         }
@@ -191,7 +192,8 @@ public final class Head {
     /** Array in which the marshaled KeyValue lies from {@link #offset} on, {@link #keyValueLength} bytes. */
     byte[] buffer() {
         if (buffer == null) {
-            throw new IllegalStateException(String.format(Locale.ROOT, "the bytes of %s are not here", record.revision()));
+            throw new IllegalStateException(
+                    String.format(Locale.ROOT, "the bytes of %s are not here", record.revision()));
         }
         return buffer;
     }

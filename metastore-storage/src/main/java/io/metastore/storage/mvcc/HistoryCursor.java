@@ -51,7 +51,9 @@ final class HistoryCursor implements AutoCloseable {
         }
         storedBytes = cursor.peekValue(start);
         return KeyValues.isOf(
-                key, start, storedBytes - RecordHeader.decode(start, storedBytes).keyValueBytes());
+                key,
+                start,
+                storedBytes - RecordHeader.decode(start, storedBytes).keyValueBytes());
     }
 
     /** Length of the record that {@link #isOf} has looked at last. */

@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc;
 
 import java.util.Locale;
+
 /** A record that a reader needs was erased: the compact mark has passed the reader. Never leaves the package. */
 final class HistoryGoneException extends RuntimeException {
     private static final long serialVersionUID = 1L;

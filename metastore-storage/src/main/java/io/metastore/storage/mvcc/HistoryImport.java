@@ -1,12 +1,12 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -53,7 +53,8 @@ public final class HistoryImport {
      */
     public void add(long main, long sub, boolean tombstone, byte[] keyValue) {
         if (main < lastMain || (main == lastMain && sub <= lastSub) || main < 1 || sub < 0) {
-            throw new IllegalArgumentException(String.format(Locale.ROOT, "revision %d.%d after %d.%d", main, sub, lastMain, lastSub));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "revision %d.%d after %d.%d", main, sub, lastMain, lastSub));
         }
         lastMain = main;
         lastSub = sub;
@@ -137,7 +138,9 @@ public final class HistoryImport {
         if (tombstone) {
             return RecordHeader.Kind.TOMBSTONE;
         }
-        return parsed.getCreateRevision() == parsed.getModRevision() ? RecordHeader.Kind.CREATION : RecordHeader.Kind.UPDATE;
+        return parsed.getCreateRevision() == parsed.getModRevision()
+                ? RecordHeader.Kind.CREATION
+                : RecordHeader.Kind.UPDATE;
     }
 
     private static KeyValue parse(long main, boolean tombstone, byte[] keyValue) {
@@ -145,13 +148,19 @@ public final class HistoryImport {
         try {
             parsed = KeyValue.parseFrom(keyValue);
         } catch (InvalidProtocolBufferException damaged) {
-            throw new IllegalArgumentException(String.format(Locale.ROOT, "the record at revision %d is none", main), damaged);
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "the record at revision %d is none", main), damaged);
         }
         boolean isPlausible = tombstone
                 ? parsed.getVersion() == 0
                 : parsed.getModRevision() == main && parsed.getVersion() > 0 && parsed.getCreateRevision() > 0;
         if (parsed.getKey().isEmpty() || !isPlausible) {
-            throw new IllegalArgumentException(String.format(Locale.ROOT, "the record at revision %d says that it is of revision %d, version %d", main, parsed.getModRevision(), parsed.getVersion()));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "the record at revision %d says that it is of revision %d, version %d",
+                    main,
+                    parsed.getModRevision(),
+                    parsed.getVersion()));
         }
         return parsed;
     }

@@ -1,9 +1,9 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Locale;
 
 /** A user's key: immutable bytes in unsigned order. */
 public final class Key implements Comparable<Key> {

@@ -1,7 +1,7 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import java.time.Duration;
+import java.util.Locale;
 
 /**
  * What the key space may use, and the pace of compaction.
@@ -40,15 +40,16 @@ public record MvccConfig(
                 || compactionPause.isNegative()
                 || hashedRecords < 0
                 || maxWholeBytes < 0) {
-            throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "cache %d bytes, file beside it %d bytes, reads %d bytes, compaction batch %d, pause %s, hashed records %d, whole up to %d bytes", 
-                                    cacheBytes,
-                                    spillBytes,
-                                    maxReadBytes,
-                                    compactionBatch,
-                                    compactionPause,
-                                    hashedRecords,
-                                    maxWholeBytes));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "cache %d bytes, file beside it %d bytes, reads %d bytes, compaction batch %d, pause %s, hashed records %d, whole up to %d bytes",
+                    cacheBytes,
+                    spillBytes,
+                    maxReadBytes,
+                    compactionBatch,
+                    compactionPause,
+                    hashedRecords,
+                    maxWholeBytes));
         }
     }
 

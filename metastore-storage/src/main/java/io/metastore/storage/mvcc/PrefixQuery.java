@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc;
 
 import java.util.Locale;
+
 /**
  * Which prefixes to measure. A prefix ends with a separator; its depth is the number of separators in it, counted behind {@code
  * below} and without one right there: below nothing, {@code /registry/} has depth 1.
@@ -23,7 +24,8 @@ public record PrefixQuery(Key below, Key separator, int depth, int top, Order or
 
     public PrefixQuery {
         if (separator.length() == 0 || depth < 1 || depth > MAX_DEPTH || top < 1 || top > MAX_TOP) {
-            throw new IllegalArgumentException(String.format(Locale.ROOT, "separator '%s', depth %d, top %d", separator, depth, top));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "separator '%s', depth %d, top %d", separator, depth, top));
         }
     }
 

@@ -54,7 +54,8 @@ record RecordHeader(
             supersededBytes = Varints.get(stored, at);
             at += Varints.size(supersededBytes);
         }
-        return new RecordHeader(main, sub, kindOf(flags), supersededMain, supersededSub, (int) supersededBytes, end - at);
+        return new RecordHeader(
+                main, sub, kindOf(flags), supersededMain, supersededSub, (int) supersededBytes, end - at);
     }
 
     /** Writes the header and returns its length. */

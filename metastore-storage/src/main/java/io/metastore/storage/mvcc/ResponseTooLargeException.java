@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc;
 
 import java.util.Locale;
+
 /** An answer that cannot be sent, or that would take more memory than one read may. It says so as grpc-go does. */
 public final class ResponseTooLargeException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,11 +34,12 @@ final class SpillFile implements AutoCloseable {
 
     private final FileChannel channel;
     private final long capacity;
+    private final AtomicLong corruptReads = new AtomicLong();
     // Up by POINTS for each slow read, down by one for each other. Written without order: a few may be lost.
     private volatile int slowness;
     private volatile boolean givenUp;
 
-    private SpillFile(FileChannel channel, long capacity) {
+    SpillFile(FileChannel channel, long capacity) {
         this.channel = channel;
         this.capacity = capacity;
     }
@@ -112,6 +114,21 @@ final class SpillFile implements AutoCloseable {
             giveUp(failure);
             return false;
         }
+    }
+
+    /** Logs the 1st, 2nd, 4th, 8th, ... failed checksum, so that a bad disk cannot flood the log. */
+    void reportCorruption(long position) {
+        long count = corruptReads.incrementAndGet();
+        if (!givenUp && Long.bitCount(count) == 1) {
+            log.warn(
+                    "corrupt record in the cache spill file, treated as a cache miss offset={} total={}",
+                    position,
+                    count);
+        }
+    }
+
+    long corruptReads() {
+        return corruptReads.get();
     }
 
     @Override

@@ -70,13 +70,18 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         return ((long) laps.get(position / UNITS) << 32) | position;
     }
 
-    /** The record that was found, if it is one of the key and was not overwritten meanwhile. Any thread, without the lock. */
+    /**
+     * Reads the record that {@link #find} located. Any thread, without the lock.
+     *
+     * @return null if the record belongs to another key, was overwritten in the meantime, or is corrupt
+     */
     byte @Nullable [] read(long found, byte[] key, int hash) {
         int position = (int) found;
+        int lap = (int) (found >>> 32);
         long at = start + (long) position * Long.BYTES;
         byte[] record = new byte[READ_BYTES];
         int read = file.read(record, 0, READ_BYTES, at);
-        if (read < KeyedBytes.HEADER_BYTES) {
+        if (read < 0) {
             return null;
         }
         int size = KeyedBytes.sizeAt(record, 0);
@@ -84,11 +89,16 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
             record = Arrays.copyOf(record, size);
             read += Math.max(0, file.read(record, read, size, at + read));
         }
-        boolean isWhole = size >= KeyedBytes.HEADER_BYTES
-                && size <= read
-                && (int) INTS.get(record, 0) == (hash ^ checksum(record, 0, size))
-                && KeyedBytes.isOf(key, record, 0);
-        return isWhole && laps.get(position / UNITS) == (int) (found >>> 32) ? record : null;
+        if (laps.get(position / UNITS) != lap) {
+            return null;
+        }
+        if (size < KeyedBytes.HEADER_BYTES
+                || size > read
+                || (int) INTS.get(record, 0) != (hash ^ checksum(record, 0, size, lap))) {
+            file.reportCorruption(at);
+            return null;
+        }
+        return KeyedBytes.isOf(key, record, 0) ? record : null;
     }
 
     /** Forgets the record of keys with such a hash. */
@@ -112,7 +122,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
             nextSegment();
         }
         System.arraycopy(chunk, at, evicted, evictedBytes, size);
-        INTS.set(evicted, evictedBytes, hash ^ checksum(evicted, evictedBytes, size));
+        INTS.set(evicted, evictedBytes, hash ^ checksum(evicted, evictedBytes, size, laps.get(current)));
         put(hash, current * UNITS + (ends[current] + evictedBytes) / Long.BYTES);
         evictedBytes += size;
     }
@@ -159,12 +169,13 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         }
         int at = 0;
         while (at < end) {
-            int size = KeyedBytes.sizeAt(old, at);
-            if (size < KeyedBytes.HEADER_BYTES || at + size > end) {
-                clear(); // damaged
+            int size = end - at < KeyedBytes.HEADER_BYTES ? 0 : KeyedBytes.sizeAt(old, at);
+            if (size < KeyedBytes.HEADER_BYTES || size > end - at) {
+                file.reportCorruption(start + (long) current * SEGMENT_BYTES + at);
+                clear();
                 return;
             }
-            int slot = slotOf((int) INTS.get(old, at) ^ checksum(old, at, size));
+            int slot = slotOf((int) INTS.get(old, at) ^ checksum(old, at, size, laps.get(current)));
             if (table[slot] != NONE && (int) table[slot] == current * UNITS + at / Long.BYTES) {
                 free(slot);
             }
@@ -221,10 +232,11 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         }
     }
 
-    private static int checksum(byte[] bytes, int at, int size) {
+    /** Includes the segment's lap, so that a lost write cannot bring back an older record of the same key. */
+    private static int checksum(byte[] bytes, int at, int size, int lap) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, at + Integer.BYTES, size - Integer.BYTES);
-        return (int) crc.getValue();
+        return (int) crc.getValue() + lap;
     }
 
     private static long[] emptyTable(int length) {

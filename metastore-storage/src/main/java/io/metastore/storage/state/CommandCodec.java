@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
@@ -18,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -156,8 +156,8 @@ public final class CommandCodec {
     private static EntryCommands decodeAny(ByteBuffer entry) {
         LogEntry parsed = parse(entry);
         if (parsed.getFormat() != FORMAT || !parsed.getUnknownFields().isEmpty()) {
-            throw new UnreadableEntryException(
-                    String.format(Locale.ROOT, "a log entry of format %d; this release reads format %d", parsed.getFormat(), FORMAT));
+            throw new UnreadableEntryException(String.format(
+                    Locale.ROOT, "a log entry of format %d; this release reads format %d", parsed.getFormat(), FORMAT));
         }
         List<Command> commands = new ArrayList<>(parsed.getCommandsCount());
         try {
@@ -345,6 +345,10 @@ public final class CommandCodec {
     }
 
     private static UnreadableEntryException unknown(LogCommand command) {
-        return new UnreadableEntryException(String.format(Locale.ROOT, "a command this release does not know: fields %s beside %s", command.getUnknownFields().asMap().keySet(), command.getCommandCase()));
+        return new UnreadableEntryException(String.format(
+                Locale.ROOT,
+                "a command this release does not know: fields %s beside %s",
+                command.getUnknownFields().asMap().keySet(),
+                command.getCommandCase()));
     }
 }

@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.storage.auth.AuthStore;
@@ -24,6 +23,7 @@ import io.metastore.storage.watch.ChangeListener;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -58,10 +58,11 @@ class BoltDamageTest {
     @Property(tries = 100)
     void anythingElseIsRefused(@ForAll byte[] noise) {
         byte[] file = Arrays.copyOf(noise, 3 * PAGE);
-        readOrRefuse(file);
-        byte[] withMetas = file.clone();
-        System.arraycopy(GOOD, 0, withMetas, 0, 2 * PAGE);
-        readOrRefuse(withMetas);
+        assertThatThrownBy(() -> BoltFixture.read(file)).isInstanceOf(BoltException.class);
+        byte[] withMetas = Arrays.copyOf(GOOD, GOOD.length);
+        Arrays.fill(withMetas, 2 * PAGE, withMetas.length, (byte) 0);
+        System.arraycopy(file, 0, withMetas, rootPage() * PAGE, PAGE);
+        assertThatThrownBy(() -> BoltFixture.read(withMetas)).isInstanceOf(BoltException.class);
     }
 
     private static void readOrRefuse(byte[] file) {

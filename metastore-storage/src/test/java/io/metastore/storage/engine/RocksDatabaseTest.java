@@ -2,6 +2,8 @@ package io.metastore.storage.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +37,20 @@ class RocksDatabaseTest {
             assertThat(database.db.getLongProperty(history, "rocksdb.blob-cache-capacity")
                             + database.db.getLongProperty(history, "rocksdb.block-cache-capacity"))
                     .isEqualTo(EngineConfig.DEFAULT.nativeBytes());
+        }
+    }
+
+    @Test
+    void openFilesAreLimitedToAnEighthOfTheDescriptors(@TempDir Path directory) throws IOException {
+        assertThat(OpenFileLimit.parse("Max open files   1024   4096   files")).isEqualTo(128);
+        assertThat(OpenFileLimit.parse("Max open files   64   64   files")).isEqualTo(20);
+        assertThat(OpenFileLimit.parse("Max open files   1048576   1048576   files"))
+                .isEqualTo(16_384);
+        assertThat(OpenFileLimit.parse("")).isEqualTo(1280);
+
+        RocksDatabase.open(directory, EngineConfig.DEFAULT).close();
+        try (var files = Files.newDirectoryStream(directory, "OPTIONS-*")) {
+            assertThat(files.iterator().next()).content().contains("max_open_files=" + OpenFileLimit.forThisProcess());
         }
     }
 }

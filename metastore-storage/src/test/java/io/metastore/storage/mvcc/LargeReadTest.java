@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +14,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /** Reads of more than one read may hold, and answers of more than can be sent. */
@@ -87,7 +87,10 @@ class LargeReadTest {
                 new StoreFixture(new MemoryEngine(), new MvccConfig(MIB, MIB, 300_000, 100, Duration.ZERO, 100, 500));
         large.apply(txn -> {
             for (int i = 0; i < 5000; i++) {
-                txn.put(Key.of("k" + i), ByteString.copyFromUtf8(String.format(Locale.ROOT, "%0100d", i * 7 % 5000)), 0);
+                txn.put(
+                        Key.of("k" + i),
+                        ByteString.copyFromUtf8(String.format(Locale.ROOT, "%0100d", i * 7 % 5000)),
+                        0);
             }
         });
         RangeRequest.Builder last = all().setSortTarget(SortTarget.VALUE).setLimit(3);

@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +13,7 @@ import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.storage.engine.MemoryEngine;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -216,12 +216,14 @@ class MvccVectorsTest {
             return "none";
         }
         KeyValue kv = response.getKvs(0);
-        return String.format(Locale.ROOT, "%s=%s create %d mod %d version %d", 
-                        kv.getKey().toStringUtf8(),
-                        kv.getValue().toStringUtf8(),
-                        kv.getCreateRevision(),
-                        kv.getModRevision(),
-                        kv.getVersion());
+        return String.format(
+                Locale.ROOT,
+                "%s=%s create %d mod %d version %d",
+                kv.getKey().toStringUtf8(),
+                kv.getValue().toStringUtf8(),
+                kv.getCreateRevision(),
+                kv.getModRevision(),
+                kv.getVersion());
     }
 
     private static String show(Change change) {

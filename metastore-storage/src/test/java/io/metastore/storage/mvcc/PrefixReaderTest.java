@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -8,6 +7,7 @@ import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.PrefixQuery.Order;
 import io.metastore.storage.mvcc.PrefixReport.Prefix;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -76,7 +76,10 @@ class PrefixReaderTest {
             int number = tenant;
             store.apply(txn -> {
                 for (int i = 0; i < 3000; i++) {
-                    txn.put(Key.of(String.format(Locale.ROOT, "/t%02d/%05d", number, i)), ByteString.copyFrom(new byte[100]), 0);
+                    txn.put(
+                            Key.of(String.format(Locale.ROOT, "/t%02d/%05d", number, i)),
+                            ByteString.copyFrom(new byte[100]),
+                            0);
                 }
             });
         }

@@ -59,7 +59,8 @@ class RecordCacheTest {
     @Test
     void ofLargeValuesHoldsTheNumbersUntilTheyAreRead() {
         Key key = Key.of("a");
-        RecordHeader record = new RecordHeader(Long.MAX_VALUE, 7, RecordHeader.Kind.UPDATE, 1L << 40, 3, 1_500_000, 99_000);
+        RecordHeader record =
+                new RecordHeader(Long.MAX_VALUE, 7, RecordHeader.Kind.UPDATE, 1L << 40, 3, 1_500_000, 99_000);
         cache.written(Head.ofNumbers(key, record, 1L << 33, 1L << 50, Long.MIN_VALUE, history));
         assertThat(cache.get(key)).isNull();
         Head numbers = cache.numbers(key);
@@ -301,6 +302,7 @@ class RecordCacheTest {
     private static Head head(String text, long revision, String value) {
         Key key = Key.of(text);
         byte[] keyValue = KeyValues.encode(key, 1, revision, 1, ByteString.copyFromUtf8(value), 0);
-        return Head.parse(key, new RecordHeader(revision, 0, RecordHeader.Kind.UPDATE, 0, 0, 0, keyValue.length), keyValue, 0);
+        return Head.parse(
+                key, new RecordHeader(revision, 0, RecordHeader.Kind.UPDATE, 0, 0, 0, keyValue.length), keyValue, 0);
     }
 }

@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.storage.auth.AuthChanges;
@@ -13,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,9 +104,11 @@ class AuthReplayTest {
 
     private static String verdict(Outcome outcome) {
         if (outcome instanceof Outcome.Applied applied) {
-            return String.format(Locale.ROOT, "applied at %d: %s", 
-                            applied.revision(),
-                            HexFormat.of().formatHex(applied.body().toByteArray()));
+            return String.format(
+                    Locale.ROOT,
+                    "applied at %d: %s",
+                    applied.revision(),
+                    HexFormat.of().formatHex(applied.body().toByteArray()));
         }
         return outcome.toString();
     }

@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -315,10 +315,12 @@ class BackupRestoreTest {
                     @Override
                     public void entry(byte[] key, byte[] value) {
                         if (bucket.startsWith("members")) {
-                            told.add(String.format(Locale.ROOT, "%s %s %s", 
-                                            bucket,
-                                            new String(key, StandardCharsets.UTF_8),
-                                            new String(value, StandardCharsets.UTF_8)));
+                            told.add(String.format(
+                                    Locale.ROOT,
+                                    "%s %s %s",
+                                    bucket,
+                                    new String(key, StandardCharsets.UTF_8),
+                                    new String(value, StandardCharsets.UTF_8)));
                         }
                     }
                 });

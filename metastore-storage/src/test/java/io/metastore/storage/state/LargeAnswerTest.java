@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -50,7 +51,9 @@ class LargeAnswerTest {
     }
 
     private static String forEachKey(String operation) {
-        return IntStream.range(0, KEYS).mapToObj(operation::formatted).collect(Collectors.joining(", "));
+        return IntStream.range(0, KEYS)
+                .mapToObj(i -> String.format(Locale.ROOT, operation, i))
+                .collect(Collectors.joining(", "));
     }
 
     @ParameterizedTest

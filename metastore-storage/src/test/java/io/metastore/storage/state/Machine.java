@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.metastore.api.EtcdError;
@@ -20,6 +19,7 @@ import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.watch.ChangeListener;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** A state machine on the heap whose every command is a batch of its own, and which answers as a server would. */
 final class Machine implements AutoCloseable {
@@ -124,7 +124,8 @@ final class Machine implements AutoCloseable {
 
     private static void assertThatSizeIsRight(ResponseBody body) {
         if (body.size() != body.toByteArray().length) {
-            throw new AssertionError(String.format(Locale.ROOT, "says %d bytes, has %d", body.size(), body.toByteArray().length));
+            throw new AssertionError(
+                    String.format(Locale.ROOT, "says %d bytes, has %d", body.size(), body.toByteArray().length));
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
@@ -14,6 +13,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.storage.cluster.Member;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.stream.IntStream;
 

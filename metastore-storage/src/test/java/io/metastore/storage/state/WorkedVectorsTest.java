@@ -1,6 +1,5 @@
 package io.metastore.storage.state;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +13,7 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.ResponseOp;
 import io.metastore.api.rpc.TxnResponse;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -97,7 +97,9 @@ class WorkedVectorsTest {
 
         assertThat(machine.applied(Commands.revoke(7)).revision()).isEqualTo(revision + 1);
         assertThat(machine.events)
-                .containsExactly(String.format(Locale.ROOT, "DELETE d@%d.0", revision + 1), String.format(Locale.ROOT, "DELETE e@%d.1", revision + 1));
+                .containsExactly(
+                        String.format(Locale.ROOT, "DELETE d@%d.0", revision + 1),
+                        String.format(Locale.ROOT, "DELETE e@%d.1", revision + 1));
     }
 
     @Test

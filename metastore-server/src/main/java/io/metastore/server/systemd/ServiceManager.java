@@ -14,6 +14,7 @@ import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tells systemd how the service is, where systemd asks for it: a unit of {@code Type=notify} sets {@code NOTIFY_SOCKET}
- * (sd_notify(3)). Elsewhere, and where the message cannot be sent, nothing happens: the service runs as well without.
+ * (sd_notify(3)). A notification that cannot be sent is logged, and the server keeps running.
  *
  * <p>Through netty, since the JDK has no datagrams over Unix sockets. Thread-safe.
  */
@@ -55,7 +56,7 @@ public final class ServiceManager {
             return;
         }
         if (!Epoll.isAvailable()) {
-            LOG.warn("the service manager is not told: no Unix datagrams here state={}", state);
+            LOG.warn("failed to notify systemd: no Unix datagrams here state={}", state);
             return;
         }
         // An @ stands for the zero byte with which the name of a socket outside of the file system begins.
@@ -63,22 +64,34 @@ public final class ServiceManager {
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("service-manager", true), EpollIoHandler.newFactory());
         try {
-            Channel channel = new Bootstrap()
+            ChannelFuture connected = new Bootstrap()
                     .group(loop)
                     .channel(EpollDomainDatagramChannel.class)
                     .handler(new ChannelInboundHandlerAdapter())
-                    .connect(new DomainSocketAddress(name))
-                    .syncUninterruptibly()
-                    .channel();
+                    .connect(new DomainSocketAddress(name));
+            if (!succeeds(connected, state)) {
+                return;
+            }
+            Channel channel = connected.channel();
             ChannelFuture sent = channel.writeAndFlush(Unpooled.copiedBuffer(state, StandardCharsets.UTF_8));
-            if (!sent.awaitUninterruptibly(SEND_SECONDS, TimeUnit.SECONDS) || !sent.isSuccess()) {
-                LOG.warn("the service manager is not told state={}", state, sent.cause());
+            if (succeeds(sent, state)) {
+                LOG.debug("notified systemd state={}", state);
             }
             channel.close().awaitUninterruptibly(SEND_SECONDS, TimeUnit.SECONDS);
         } catch (RuntimeException failure) {
-            LOG.warn("the service manager is not told state={}", state, failure);
+            LOG.warn("failed to notify systemd state={}", state, failure);
         } finally {
             loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         }
+    }
+
+    /** Waits for the operation and logs its failure. Netty's {@code sync} would throw undeclared checked exceptions. */
+    private boolean succeeds(ChannelFuture operation, String state) {
+        if (operation.awaitUninterruptibly(SEND_SECONDS, TimeUnit.SECONDS) && operation.isSuccess()) {
+            return true;
+        }
+        String error = Objects.toString(operation.cause(), "timed out");
+        LOG.warn("failed to notify systemd state={} socket={} error={}", state, socket.orElseThrow(), error);
+        return false;
     }
 }

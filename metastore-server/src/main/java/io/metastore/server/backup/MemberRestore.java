@@ -31,12 +31,11 @@ import org.slf4j.LoggerFactory;
  * Makes the data directory of a member of a new cluster from a snapshot (etcd: etcdutl/snapshot/v3_snapshot.go). Ids are new, so
  * that no member of the former cluster takes this one for its own.
  *
- * <p>All is made in {@code restoring} within the directory and moved to its place at the end: a directory in which a member finds
- * something to start from is whole.
+ * <p>The member directory is built in {@link DataDirectory#restoreDirectory} and renamed into place at the end. The staging
+ * directory is created before the snapshot is read, so a member refuses to start after a restore that was killed.
  */
 final class MemberRestore {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);
-    private static final String WORK = "restoring";
     /** As etcdutl, in whose log there is an entry for each member. */
     private static final long TERM = 1;
 
@@ -75,24 +74,30 @@ final class MemberRestore {
     void run() throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());
         cluster.requireFounder(settings.name(), InitialCluster.peerUrls(settings.peerUrls()));
-        Path work = settings.dataDir().resolve(WORK);
+        Path work = DataDirectory.restoreDirectory(settings.dataDir());
         if (!isFree(settings.dataDir())) {
             throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
         }
         LOG.info("restoring snapshot path={} dataDir={}", settings.snapshot(), settings.dataDir());
-        if (!settings.skipHashCheck()) {
-            SnapshotChecksum.check(settings.snapshot(), progress);
-        }
+        boolean retry = Files.exists(work);
         boolean existed = Files.exists(settings.dataDir());
         boolean walDirExisted = settings.walDir().map(Files::exists).orElse(true);
-        try (BoltFile file = BoltFile.open(settings.snapshot())) {
-            delete(work); // of a restore that was cut short
-            write(file, cluster, work);
+        try {
+            Files.createDirectories(work);
+            DataDirectory.force(settings.dataDir());
+            delete(work.resolve("member")); // left by an interrupted restore
+            if (!settings.skipHashCheck()) {
+                SnapshotChecksum.check(settings.snapshot(), progress);
+            }
+            try (BoltFile file = BoltFile.open(settings.snapshot())) {
+                write(file, cluster, work);
+            }
             Files.move(work.resolve("member"), settings.dataDir().resolve("member"), StandardCopyOption.ATOMIC_MOVE);
-            Files.delete(work);
+            delete(work);
             DataDirectory.force(settings.dataDir());
         } catch (IOException | StartException | RuntimeException failure) {
-            delete(work);
+            // After a failed retry the interrupted restore is still incomplete.
+            delete(retry ? work.resolve("member") : work);
             if (logElsewhere != null) {
                 delete(logElsewhere);
             }
@@ -167,7 +172,7 @@ final class MemberRestore {
             return false;
         }
         try (var files = Files.list(directory)) {
-            return files.allMatch(file -> file.getFileName().toString().equals(WORK));
+            return files.allMatch(DataDirectory.restoreDirectory(directory)::equals);
         }
     }
 

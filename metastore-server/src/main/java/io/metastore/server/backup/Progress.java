@@ -1,6 +1,7 @@
 package io.metastore.server.backup;
 
 import java.io.PrintStream;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -52,8 +53,14 @@ final class Progress {
         double seconds = nanos / 1e9;
         double rate = bytes / Math.max(seconds, 1e-9);
         long left = rate > 0 ? Math.round((total - bytes) / rate) : 0;
-        return "%s: %s of %s, %s/s, %d s left"
-                .formatted(what, Sizes.human(bytes), Sizes.human(total), Sizes.human((long) rate), left);
+        return String.format(
+                Locale.ROOT,
+                "%s: %s of %s, %s/s, %d s left",
+                what,
+                Sizes.human(bytes),
+                Sizes.human(total),
+                Sizes.human((long) rate),
+                left);
     }
 
     private void show(String line, PrintStream on) {

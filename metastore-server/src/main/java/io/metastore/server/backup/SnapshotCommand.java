@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -125,7 +126,8 @@ public final class SnapshotCommand {
         long bump = asked.matchedOptionValue("--bump-revision", 0L);
         boolean markCompacted = asked.matchedOptionValue("--mark-compacted", false);
         if (bump < 0) {
-            throw new BadArguments("invalid argument \"%d\" for \"--bump-revision\" flag".formatted(bump));
+            throw new BadArguments(
+                    String.format(Locale.ROOT, "invalid argument \"%d\" for \"--bump-revision\" flag", bump));
         }
         Path file = fileOf(asked, "open");
         if ((bump > 0) != markCompacted) {

@@ -31,6 +31,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Iterator;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -121,7 +122,7 @@ final class SnapshotSave {
                 progress.at(size);
             }
             if (!SnapshotChecksum.isIn(size)) {
-                throw new IOException("sha256 checksum not found [bytes: %d]".formatted(size));
+                throw new IOException(String.format(Locale.ROOT, "sha256 checksum not found [bytes: %d]", size));
             }
             file.force(true);
         }

@@ -17,25 +17,27 @@ enum StatusFormat {
     JSON {
         @Override
         String print(SnapshotStatus status) {
-            return "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}%n"
-                    .formatted(
-                            Integer.toUnsignedLong(status.hash()),
-                            status.revision(),
-                            status.totalKeys(),
-                            status.totalBytes(),
-                            status.version());
+            return String.format(
+                    Locale.ROOT,
+                    "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d,\"version\":\"%s\"}%n",
+                    Integer.toUnsignedLong(status.hash()),
+                    status.revision(),
+                    status.totalKeys(),
+                    status.totalBytes(),
+                    status.version());
         }
     },
     FIELDS {
         @Override
         String print(SnapshotStatus status) {
-            return "\"Hash\" : %d%n\"Revision\" : %d%n\"Keys\" : %d%n\"Size\" : %d%n\"Version\" : %s%n"
-                    .formatted(
-                            Integer.toUnsignedLong(status.hash()),
-                            status.revision(),
-                            status.totalKeys(),
-                            status.totalBytes(),
-                            status.version());
+            return String.format(
+                    Locale.ROOT,
+                    "\"Hash\" : %d%n\"Revision\" : %d%n\"Keys\" : %d%n\"Size\" : %d%n\"Version\" : %s%n",
+                    Integer.toUnsignedLong(status.hash()),
+                    status.revision(),
+                    status.totalKeys(),
+                    status.totalBytes(),
+                    status.version());
         }
     },
     TABLE {

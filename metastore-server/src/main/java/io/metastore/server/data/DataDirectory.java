@@ -25,11 +25,14 @@ import org.jspecify.annotations.Nullable;
  * member/identity    who this is: cluster id, member id, format
  * member/new         there until the member serves for the first time
  * member/lost        there when a member that was alone has turned out to have lost its data
+ * member/snap        an empty file that makes etcd fail here, see {@link EtcdGuard}
  * member/state/      the state database
  * member/raft/       log/, or a link to where it is, meta/, snapshot/
+ * restoring/         exists while a snapshot restore is incomplete
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
+    private static final String IDENTITY = "identity";
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
     private final Path member;
@@ -45,15 +48,14 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Makes the directory where it is missing, closes it to others, and locks it.
      *
-     * @throws StartException if another process holds it, it is an etcd's, or it cannot be made ours alone
+     * @throws StartException if another process holds it, it belongs to etcd, a restore into it is incomplete, or its
+     *     permissions cannot be restricted
      */
     public static DataDirectory open(Path directory) throws StartException {
         Path member = directory.resolve("member");
-        if (Files.exists(member.resolve("wal")) || Files.exists(member.resolve("snap"))) {
-            // Starting empty beside it would look like the loss of everything.
-            throw new StartException(
-                    "data directory %s holds the data of an etcd: restore a snapshot of it with metastore snapshot restore"
-                            .formatted(directory));
+        boolean founded = Files.exists(member.resolve(IDENTITY));
+        if (!founded) {
+            requireNoOtherData(directory, member);
         }
         try {
             if (!Files.isDirectory(directory)) { // Java before 17.0.14 would refuse a link to one
@@ -66,11 +68,38 @@ public final class DataDirectory implements AutoCloseable {
             if (lock == null) {
                 throw new StartException("data directory %s is in use by another process".formatted(directory));
             }
+            try {
+                if (founded) {
+                    EtcdGuard.install(member); // earlier versions wrote none
+                }
+            } catch (IOException failure) {
+                lock.close();
+                throw failure;
+            }
             return new DataDirectory(member, lock);
         } catch (IOException failure) {
             throw new StartException(
                     "cannot use data directory %s: %s".formatted(directory, reasonOf(failure)), failure);
         }
+    }
+
+    /** A new member would serve an empty store where the operator expects data. */
+    private static void requireNoOtherData(Path directory, Path member) throws StartException {
+        if (EtcdGuard.hasEtcdData(member)) {
+            throw new StartException(
+                    "data directory %s holds the data of an etcd: restore a snapshot of it with metastore snapshot restore"
+                            .formatted(directory));
+        }
+        if (Files.exists(restoreDirectory(directory))) {
+            throw new StartException(
+                    "data directory %s holds an incomplete snapshot restore: run the restore again, or remove %s to start empty"
+                            .formatted(directory, restoreDirectory(directory)));
+        }
+    }
+
+    /** The staging directory of a snapshot restore. No new member starts in a data directory that has one. */
+    public static Path restoreDirectory(Path directory) {
+        return directory.resolve("restoring");
     }
 
     /** The JDK says what happened by the name of the exception. */
@@ -213,7 +242,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     Path identityFile() {
-        return member.resolve("identity");
+        return member.resolve(IDENTITY);
     }
 
     Path root() {

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Locale;
 import java.util.Properties;
 import java.util.zip.CRC32C;
 
@@ -31,14 +32,20 @@ public record Identity(long clusterId, long memberId) {
             properties.load(new StringReader(text));
             int format = Integer.parseInt(properties.getProperty("format", ""));
             if (format > FORMAT) {
-                throw new StartException(
-                        "%s is of format %d, this version knows formats up to %d: start it with a newer version"
-                                .formatted(file, format, FORMAT));
+                throw new StartException(String.format(
+                        Locale.ROOT,
+                        "%s is of format %d, this version knows formats up to %d: start it with a newer version",
+                        file,
+                        format,
+                        FORMAT));
             }
             if (format < FORMAT) {
-                throw new StartException(
-                        "%s is of format %d, this version knows format %d only: its raft log names members by address"
-                                .formatted(file, format, FORMAT));
+                throw new StartException(String.format(
+                        Locale.ROOT,
+                        "%s is of format %d, this version knows format %d only: its raft log names members by address",
+                        file,
+                        format,
+                        FORMAT));
             }
             Identity identity = new Identity(
                     Long.parseUnsignedLong(properties.getProperty("cluster-id", ""), 16),
@@ -56,11 +63,17 @@ public record Identity(long clusterId, long memberId) {
 
     /** Writes the identity so that it survives a power cut. */
     public void write(DataDirectory directory) throws StartException {
-        String text = "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n"
-                .formatted(FORMAT, clusterId, memberId, checksum());
+        String text = String.format(
+                Locale.ROOT,
+                "format=%d%ncluster-id=%x%nmember-id=%x%nchecksum=%s%n",
+                FORMAT,
+                clusterId,
+                memberId,
+                checksum());
         Path file = directory.identityFile();
         Path draft = file.resolveSibling("identity.tmp");
         try {
+            EtcdGuard.install(directory.root());
             try (FileChannel out = FileChannel.open(
                     draft, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
                 ByteBuffer bytes = UTF_8.encode(text);

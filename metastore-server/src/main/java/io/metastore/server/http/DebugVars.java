@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,9 +24,14 @@ final class DebugVars {
             collections += Math.max(0, collector.getCollectionCount());
             pausedMillis += Math.max(0, collector.getCollectionTime());
         }
-        String memory = """
-                "memstats": {"HeapAlloc":%d,"HeapSys":%d,"NumGC":%d,"PauseTotalNs":%d}""".formatted(
-                        heap.getUsed(), heap.getCommitted(), collections, TimeUnit.MILLISECONDS.toNanos(pausedMillis));
+        String memory = String.format(
+                Locale.ROOT,
+                """
+                "memstats": {"HeapAlloc":%d,"HeapSys":%d,"NumGC":%d,"PauseTotalNs":%d}""",
+                heap.getUsed(),
+                heap.getCommitted(),
+                collections,
+                TimeUnit.MILLISECONDS.toNanos(pausedMillis));
         return "{\n" + fileDescriptorLimit() + memory + "\n}\n";
     }
 

@@ -1,6 +1,7 @@
 package io.metastore.server.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -72,6 +73,21 @@ class SnapshotCommandTest {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target)).isZero();
 
         assertThat(target.resolve("restoring")).doesNotExist();
+    }
+
+    @Test
+    void memberRefusesToStartUntilAnInterruptedRestoreIsCompleted() throws Exception {
+        Files.createDirectories(target.resolve("restoring/member"));
+        Path corrupt = Files.write(directory.resolve("corrupt.db"), new byte[4096 + 32]);
+        MetaStoreServer.Builder member = MetaStoreServer.builder().dataDir(target);
+
+        assertThatThrownBy(() -> member.build().start().close()).hasMessageContaining("incomplete snapshot restore");
+        assertThat(run("restore", corrupt.toString(), "--data-dir=" + target)).isEqualTo(1);
+        assertThatThrownBy(() -> member.build().start().close()).hasMessageContaining("incomplete snapshot restore");
+
+        assertThat(run("restore", snapshot.toString(), "--data-dir=" + target)).isZero();
+        assertThat(target.resolve("member/snap")).as("keeps etcd out").isRegularFile();
+        member.build().start().close();
     }
 
     @Test

@@ -37,6 +37,51 @@ class DataDirectoryTest {
     }
 
     @Test
+    void directoryOfAnEarlierVersionGetsTheEtcdGuard() throws Exception {
+        Path guard = bootstrap().resolve("snap");
+        assertThat(guard).isRegularFile();
+        Files.delete(guard);
+
+        DataDirectory.open(directory).close();
+
+        assertThat(guard).isRegularFile();
+    }
+
+    @Test
+    void ownDataOpensAfterEtcdRanOnItAndEtcdFilesAreKept() throws Exception {
+        Path member = bootstrap();
+        Files.delete(member.resolve("snap"));
+        Files.createFile(Files.createDirectory(member.resolve("snap")).resolve("db"));
+        Files.createFile(Files.createDirectory(member.resolve("wal")).resolve("0.wal"));
+
+        DataDirectory.open(directory).close();
+
+        assertThat(member.resolve("snap")).isRegularFile();
+        assertThat(member)
+                .isDirectoryRecursivelyContaining("glob:**/etcd-*/member/snap/db")
+                .isDirectoryRecursivelyContaining("glob:**/etcd-*/member/wal/0.wal");
+    }
+
+    /** A restore that is killed after its final rename leaves an empty staging directory. */
+    @ParameterizedTest
+    @ValueSource(strings = {"member/wal", "restoring"})
+    void ownDataOpensBeside(String other) throws Exception {
+        bootstrap();
+        Files.createDirectory(directory.resolve(other));
+
+        try (DataDirectory data = DataDirectory.open(directory)) {
+            assertThat(Identity.read(data)).isEqualTo(new Identity(1, 2));
+        }
+    }
+
+    private Path bootstrap() throws Exception {
+        try (DataDirectory data = DataDirectory.open(directory)) {
+            new Identity(1, 2).write(data);
+            return data.root();
+        }
+    }
+
+    @Test
     void isOpenedAgainAfterItWasClosed() throws Exception {
         DataDirectory.open(directory).close();
 

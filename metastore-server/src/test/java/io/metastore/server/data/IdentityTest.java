@@ -42,6 +42,18 @@ class IdentityTest {
         }
     }
 
+    /** Earlier versions wrote the format number in the digits of the default locale. */
+    @Test
+    void formatInArabicDigitsIsRead() throws Exception {
+        try (DataDirectory data = DataDirectory.open(directory)) {
+            IDENTITY.write(data);
+            Files.writeString(
+                    data.identityFile(), Files.readString(data.identityFile()).replace("format=2", "format=\u0662"));
+
+            assertThat(Identity.read(data)).isEqualTo(IDENTITY);
+        }
+    }
+
     private static void assertRefusedOrTheSame(DataDirectory data, byte[] content) throws Exception {
         Files.write(data.identityFile(), content);
         try {

@@ -1,0 +1,56 @@
+package io.metastore.server.data;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps etcd and MetaStore out of each other's data directories. Neither reads the other's files, so each would serve an
+ * empty store there.
+ *
+ * <p>etcd creates the directory {@code member/snap} before it writes anything, wherever its WAL is, and exits if it cannot
+ * (etcd: etcdserver/bootstrap.go, bootstrapSnapshot). A regular file of that name therefore stops it.
+ */
+final class EtcdGuard {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdGuard.class);
+    private static final String SNAP = "snap";
+    private static final String WAL = "wal";
+
+    private EtcdGuard() {}
+
+    /** Whether etcd has written to this member directory. */
+    static boolean hasEtcdData(Path member) {
+        return !isInstalled(member) && (Files.exists(member.resolve(SNAP)) || Files.exists(member.resolve(WAL)));
+    }
+
+    private static boolean isInstalled(Path member) {
+        return Files.isRegularFile(member.resolve(SNAP));
+    }
+
+    /** Makes etcd fail on this member directory. The guard file is empty, so a full disk has room for it. */
+    static void install(Path member) throws IOException {
+        if (isInstalled(member)) {
+            return;
+        }
+        if (Files.exists(member.resolve(SNAP))) {
+            moveEtcdDataAside(member);
+        }
+        Files.createFile(member.resolve(SNAP));
+        DataDirectory.force(member);
+    }
+
+    /** etcd ran here before the directory had a guard. Clients may have written to it, so its files are kept. */
+    private static void moveEtcdDataAside(Path member) throws IOException {
+        Path aside = Files.createTempDirectory(member, "etcd-");
+        Path etcdMember = Files.createDirectory(aside.resolve("member"));
+        if (Files.exists(member.resolve(WAL))) {
+            Files.move(member.resolve(WAL), etcdMember.resolve(WAL));
+        }
+        Files.move(member.resolve(SNAP), etcdMember.resolve(SNAP));
+        DataDirectory.force(etcdMember);
+        DataDirectory.force(aside);
+        LOG.warn("etcd was started on this data directory; its data is not served and was moved aside dir={}", aside);
+    }
+}

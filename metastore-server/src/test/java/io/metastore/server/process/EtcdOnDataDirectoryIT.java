@@ -1,0 +1,49 @@
+package io.metastore.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.PutRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A real etcd is started on a MetaStore data directory by mistake. */
+@Timeout(180)
+class EtcdOnDataDirectoryIT {
+    @Test
+    void etcdFailsAndTheDataSurvives(@TempDir Path directory) throws Exception {
+        Program etcd = Binaries.etcd();
+        Program ours = Binaries.metastore();
+        try (ProcessMember member = new ProcessMember(ours, directory.resolve("data")).start()) {
+            assertThat(put(member)).isEqualTo(2);
+            member.kill();
+            assertThat(member.runBy(etcd).startRefused()).contains("member/snap");
+
+            // Earlier versions wrote no guard file, so etcd starts on their directories.
+            Files.delete(member.dataDir().resolve("member/snap"));
+            member.start().kill();
+            assertThat(put(member.runBy(ours).start())).isEqualTo(3);
+            member.kill();
+
+            Program withOwnWal = etcd.withFlags("--wal-dir=" + directory.resolve("wal"));
+            assertThat(member.runBy(withOwnWal).startRefused()).contains("member/snap");
+        }
+    }
+
+    /** Returns the revision of the put. */
+    private static long put(ProcessMember member) {
+        ManagedChannel channel = member.channel();
+        try {
+            PutRequest put =
+                    PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+            return KVGrpc.newBlockingStub(channel).put(put).getHeader().getRevision();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+}

@@ -6,11 +6,11 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is told of a member that listens on whichever ports were free. */
+/** Resolves port 0 in advertised URLs. */
 final class BoundPorts {
     private BoundPorts() {}
 
-    /** The URLs with the port that was bound for their host, or else the first that was, in the place of each port 0. */
+    /** Replaces each port 0 with the port bound for the URL's host, or else with the first bound port. */
     static List<URI> in(List<URI> urls, List<SocketAddress> bound) {
         List<InetSocketAddress> ports = new ArrayList<>();
         for (SocketAddress address : bound) {

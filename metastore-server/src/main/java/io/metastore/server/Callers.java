@@ -9,6 +9,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.grpc.Access;
 import io.metastore.server.grpc.Auditor;
+import io.metastore.server.metrics.Metrics;
 import io.metastore.server.monitoring.MemberMetrics;
 import io.metastore.server.replication.LoopContext;
 import io.metastore.storage.state.StateMachine;
@@ -17,7 +18,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
-/** Who clients are, and what is written down of them. */
+/** Authentication, authorization and auditing of client calls. */
 record Callers(
         Tokens tokens,
         Access access,
@@ -25,26 +26,24 @@ record Callers(
         @Nullable AuditLog audit,
         @Nullable Auditor auditor) {
     private static final Duration AUDIT_REPORT = Duration.ofMinutes(1);
-    /** Passwords that one thread can compare while their clients still wait, at the default cost. */
+    /** The number of passwords that one thread can verify at the default cost before their clients time out. */
     private static final int BCRYPT_QUEUE = 128;
 
-    static Callers of(Commons commons, StateMachine state) throws StartException, IOException {
-        ServerConfig config = commons.config();
+    static Callers start(ServerConfig config, StateMachine state, MemberThreads threads, Metrics metrics, Closer closer)
+            throws StartException, IOException {
         Tokens tokens = tokens(config);
         Access access = new Access(
                 state.auth(), tokens, config.front().tls().clientCertAuth() ? Access::commonName : connection -> null);
         AuditLog audit = null;
         if (config.audit().isPresent()) {
-            audit = commons.closer()
-                    .register(AuditLog.start(
-                            config.audit().get(), commons.threads().factory("audit"), LoopContext::endOfTurn));
-            MemberMetrics.audit(commons.metrics(), audit);
-            commons.repeat(AUDIT_REPORT, audit::report);
+            audit = closer.register(
+                    AuditLog.start(config.audit().get(), threads.factory("audit"), LoopContext::endOfTurn));
+            MemberMetrics.audit(metrics, audit);
+            threads.repeat(AUDIT_REPORT, audit::report);
         }
         Passwords passwords = new Passwords(
                 config.auth().bcryptCost(),
-                commons.threads()
-                        .pool("bcrypt", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), BCRYPT_QUEUE));
+                threads.pool("bcrypt", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), BCRYPT_QUEUE));
         return new Callers(tokens, access, passwords, audit, audit == null ? null : new Auditor(audit, access));
     }
 

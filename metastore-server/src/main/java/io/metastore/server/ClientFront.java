@@ -23,7 +23,6 @@ import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.slow.SlowCalls;
 import io.metastore.server.stats.StatsEndpoint;
-import io.metastore.server.tls.ServerTls;
 import io.metastore.server.traffic.Traffic;
 import io.metastore.storage.auth.AuthListener;
 import io.metastore.storage.auth.AuthState;
@@ -35,67 +34,95 @@ import io.metastore.storage.mvcc.PrefixReader;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.WatchHub;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What clients reach of a member: its services, over gRPC, HTTP and in process. */
+/** Builds a member's client services and serves them over gRPC, over HTTP and in process. */
 final class ClientFront {
-    /** After the start. */
-    private static final long GATEWAY_SECONDS = 1;
+    private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
+    private static final int READ_QUEUE = 10_000;
+    private static final int DEFRAG_QUEUE = 64;
 
-    private final Commons commons;
     private final ServerConfig config;
     private final Replica replica;
     private final Callers callers;
     private final Duties duties;
+    private final MemberThreads threads;
+    private final Instrumentation instrumentation;
+    private final Closer closer;
+    private final SecureRandom random = new SecureRandom();
 
-    ClientFront(Commons commons, Replica replica, Callers callers, Duties duties) {
-        this.commons = commons;
-        this.config = commons.config();
+    ClientFront(
+            ServerConfig config,
+            Replica replica,
+            Callers callers,
+            Duties duties,
+            MemberThreads threads,
+            Instrumentation instrumentation,
+            Closer closer) {
+        this.config = config;
         this.replica = replica;
         this.callers = callers;
         this.duties = duties;
+        this.threads = threads;
+        this.instrumentation = instrumentation;
+        this.closer = closer;
     }
 
-    /**
-     * All but the sockets.
-     *
-     * @param metrics listeners for metrics and health alone; not among those of the settings
-     */
-    record Prepared(
-            Commons commons,
-            GrpcServer.Settings settings,
-            List<Listener> metrics,
-            List<ServerServiceDefinition> services,
-            GrpcServer.Front front) {
+    /** Services that are built but do not listen yet. */
+    final class Prepared {
+        private final ClientListeners listeners;
+        private final GrpcServer.Settings settings;
+        private final List<ServerServiceDefinition> services;
+        private final GrpcServer.Front front;
 
-        /** Needs no leader: who watches over the member would take it for dead while it waits for the others. */
-        void serveMetrics() throws IOException {
+        private Prepared(
+                ClientListeners listeners,
+                GrpcServer.Settings settings,
+                List<ServerServiceDefinition> services,
+                GrpcServer.Front front) {
+            this.listeners = listeners;
+            this.settings = settings;
+            this.services = services;
+            this.front = front;
+        }
+
+        /** Opens the metrics listeners. They need no leader, so liveness probes pass while the member waits for peers. */
+        void serveMetrics(BooleanSupplier failed) throws IOException {
+            List<Listener> metrics = listeners.metrics().listeners();
             if (!metrics.isEmpty()) {
-                commons.closer().register(GrpcServer.start(settings.ofMetrics(metrics), List.of(), front));
+                listeners.metrics().close();
+                closer.register(GrpcServer.start(settings.ofMetrics(metrics), List.of(), front, failed));
             }
         }
 
-        /** Returns when clients can call. */
-        RunningMember serve() throws IOException {
-            GrpcServer grpc = commons.closer().register(GrpcServer.start(settings, services, front));
-            if (commons.config().http().gateway()) {
-                // A start does not wait for it, nor do the first clients.
-                var unused = commons.timer()
-                        .schedule(() -> commons.admin().execute(Gateway::prepare), GATEWAY_SECONDS, TimeUnit.SECONDS);
+        /** Opens the client listeners. */
+        RunningMember serve(BooleanSupplier failed) throws IOException {
+            listeners.clients().close();
+            GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
+            if (config.http().gateway()) {
+                // Delayed, so that it slows down neither start-up nor the first clients.
+                var unused = threads.timer()
+                        .schedule(
+                                () -> threads.admin().execute(Gateway::prepare),
+                                GATEWAY_WARMUP_DELAY_SECONDS,
+                                TimeUnit.SECONDS);
             }
-            return new RunningMember(commons.closer(), grpc, settings.inProcessName());
+            return new RunningMember(closer, grpc, settings.inProcessName());
         }
     }
 
-    /** Puts together what clients reach; waits for nothing, so there need not be a leader yet. */
-    Prepared prepare(long clusterId, WatchHub hub, ExpiryQueue expiry) throws IOException {
+    /** Builds the services. Does not block and needs no leader. */
+    Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry) {
+        ExecutorService readers = threads.pool("read", 2, READ_QUEUE);
+        ExecutorService urgentReaders = threads.pool("urgent-read", 2, READ_QUEUE);
+        ExecutorService defrag = threads.pool("defrag", 1, DEFRAG_QUEUE);
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         ReadGate gate = new ReadGate(raft.reads());
@@ -103,7 +130,7 @@ final class ClientFront {
                 clusterId, replica.memberId(), () -> raft.leadership().term());
         BooleanSupplier learner = isLearner();
         BooleanSupplier leaderKnown = () -> raft.leadership().hasLeader();
-        LeaderMonitor leader = LeaderMonitor.start(leaderKnown, commons.timer(), config.electionTimeout());
+        LeaderMonitor leader = LeaderMonitor.start(leaderKnown, threads.timer(), config.electionTimeout());
         WatchService watches = startWatches(hub, headers, learner, leader);
         Traffic traffic = startTrafficSampling();
         String inProcessName = "metastore-" + UUID.randomUUID();
@@ -111,20 +138,19 @@ final class ClientFront {
                 .directExecutor()
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .build();
-        commons.closer().register(loopback::shutdownNow);
+        closer.register(loopback::shutdownNow);
         long answerBytes = MvccConfig.answerBytes(Runtime.getRuntime().maxMemory());
         List<ServerServiceDefinition> services = Services.of(
                 new Services.Parts(
                         config,
                         replica,
                         gate,
-                        new Services.Pools(
-                                commons.readers(), commons.urgentReaders(), commons.admin(), commons.defrag()),
+                        new Services.Pools(readers, urgentReaders, threads.admin(), defrag),
                         headers,
                         duties.space(),
                         duties.leases(),
                         expiry,
-                        commons.random(),
+                        random,
                         callers.access(),
                         callers.tokens(),
                         callers.passwords(),
@@ -136,30 +162,27 @@ final class ClientFront {
                         answerBytes,
                         new Services.Observers(
                                 new CallMetrics(
-                                        commons.metrics(), config.monitoring().extensiveMetrics()),
-                                new SlowCalls(config.slow(), commons.slow(), commons.clock()),
-                                commons.requests(),
+                                        instrumentation.metrics(),
+                                        config.monitoring().extensiveMetrics()),
+                                new SlowCalls(config.slow(), instrumentation.slowApplies(), instrumentation.clock()),
+                                instrumentation.requests(),
                                 callers.auditor(),
                                 traffic)),
                 List.of(watches.definition()));
-        Health health = new Health(state, raft, gate, replica.memberId(), commons.urgentReaders());
+        Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders);
         bindMetrics(hub, health);
-        Scrapes scrapes = new Scrapes(commons.metrics(), commons.readers());
+        Scrapes scrapes = new Scrapes(instrumentation.metrics(), readers);
         Gateway gateway = new Gateway(
                 loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), answerBytes);
         StatsEndpoint stats = new StatsEndpoint(
-                callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, commons.admin());
-        List<Listener> listeners = config.front().listeners();
-        boolean anyTls = listeners.stream().anyMatch(Listener::tls);
-        Map<Boolean, List<Listener>> byMetrics = listeners.stream()
-                .collect(Collectors.partitioningBy(listener -> listener.traffic() == Listener.Traffic.METRICS));
+                callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
         GrpcServer.Front front = new GrpcServer.Front(
-                anyTls ? ServerTls.load(config.front().tls(), Runnable::run) : null,
+                listeners.tls(),
                 HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text),
                 HttpEndpoint.ofMetrics(health, scrapes::text));
         GrpcServer.Settings settings = new GrpcServer.Settings(
-                commons.threads().prefix(),
-                byMetrics.getOrDefault(false, List.of()),
+                threads.prefix(),
+                listeners.clients().listeners(),
                 ConnectionShare.CLIENTS.connections(),
                 config.bounds().connectionsPerAddress(),
                 inProcessName,
@@ -169,15 +192,15 @@ final class ClientFront {
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());
-        return new Prepared(commons, settings, byMetrics.getOrDefault(true, List.of()), services, front);
+        return new Prepared(listeners, settings, services, front);
     }
 
-    /** Asked for each request, so the member list is looked at only when it changes. */
+    /** Every request checks this, so the result is cached until the member list changes. */
     private BooleanSupplier isLearner() {
         AtomicBoolean learner = new AtomicBoolean();
         MemberStore members = replica.state().members();
         members.onChange(() -> {
-            // The apply thread may change the list and look again while this one takes its first look.
+            // The first call, on the starting thread, can race with a call on the apply thread.
             synchronized (learner) {
                 learner.set(
                         members.find(replica.memberId()).map(Member::learner).orElse(false));
@@ -187,18 +210,17 @@ final class ClientFront {
     }
 
     private WatchService startWatches(WatchHub hub, Headers headers, BooleanSupplier learner, LeaderMonitor leader) {
-        WatchService watches = commons.closer()
-                .register(new WatchService(new WatchService.Parts(
-                        hub,
-                        headers,
-                        WatchAccess.of(callers.access()),
-                        leader,
-                        learner,
-                        commons.loops(),
-                        commons.timer(),
-                        config.watchProgressInterval(),
-                        Services.maxMessageBytes(config),
-                        callers.auditor())));
+        WatchService watches = closer.register(new WatchService(new WatchService.Parts(
+                hub,
+                headers,
+                WatchAccess.of(callers.access()),
+                leader,
+                learner,
+                threads.replies(),
+                threads.timer(),
+                config.watchProgressInterval(),
+                Services.maxMessageBytes(config),
+                callers.auditor())));
         replica.state().auth().addListener(new AuthListener() {
             @Override
             public void published(AuthState auth) {
@@ -212,8 +234,8 @@ final class ClientFront {
         if (config.trafficSampling() == 0) {
             return null;
         }
-        Traffic traffic = new Traffic(config.trafficSampling(), System::nanoTime, commons.random()::nextLong);
-        commons.repeat(Traffic.COLLECT_INTERVAL, traffic::collect);
+        Traffic traffic = new Traffic(config.trafficSampling(), System::nanoTime, random::nextLong);
+        threads.repeat(Traffic.COLLECT_INTERVAL, traffic::collect);
         return traffic;
     }
 
@@ -225,6 +247,6 @@ final class ClientFront {
                 duties.membership(),
                 health,
                 config.monitoring().features());
-        new MemberMetrics(commons.metrics(), parts).bind();
+        new MemberMetrics(instrumentation.metrics(), parts).bind();
     }
 }

@@ -5,13 +5,13 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closes what was opened, the last first. One thread at a time. */
+/** Closes registered resources in reverse order. Not thread-safe. */
 final class Closer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Closer.class);
 
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
 
-    /** Returns what it is given. */
+    /** Registers a resource and returns it. */
     <T extends AutoCloseable> T register(T part) {
         opened.push(part);
         return part;
@@ -19,14 +19,14 @@ final class Closer implements AutoCloseable {
 
     @Override
     public void close() {
-        // The parts wait for their threads, and whoever closes them may have been interrupted so that he does.
+        // Callers often close because they were interrupted, but resources must still wait for their threads.
         boolean interrupted = Thread.interrupted();
         while (!opened.isEmpty()) {
             AutoCloseable part = opened.pop();
             try {
                 part.close();
             } catch (Exception failure) {
-                LOG.warn("while closing {}", part.getClass().getSimpleName(), failure);
+                LOG.warn("failed to close {}", part.getClass().getSimpleName(), failure);
             }
         }
         if (interrupted) {

@@ -6,12 +6,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Has garbage that outlived young collections collected while there is little of it. The JVM does that only when the heap
- * has reached its bound, which is wide, for the sake of single large requests. Until then garbage takes the memory, and
- * each young collection moves objects into pages that the system has yet to give.
+ * Triggers a full GC before much garbage accumulates in the old generation. The JVM would wait until the heap reaches its
+ * maximum, which is set high for single large requests. Until then the garbage occupies memory, and every young collection
+ * promotes objects into pages that must first be faulted in.
  */
 final class HeapGarbage {
-    /** Set by the launcher: the bytes that a heap of this machine has to work in. */
+    /** The system property in which the launcher passes the target heap size in bytes. */
     static final String STEADY_BYTES = "metastore.heap.bytes";
 
     static final Duration EVERY = Duration.ofSeconds(1);
@@ -33,10 +33,10 @@ final class HeapGarbage {
     }
 
     /**
-     * That of this process. Empty in a program that embeds the member, whose heap is not the member's, and where the
-     * launcher was told to give the heap one size.
+     * Returns the trigger for this process. Empty in an embedding program, which owns its heap, and when the launcher was
+     * given a fixed heap size.
      *
-     * @param largeRequest whether one is under way now that may need much of the heap
+     * @param largeRequest whether a request that may need much of the heap is in flight
      */
     static Optional<HeapGarbage> ofServer(BooleanSupplier largeRequest) {
         long steadyBytes = Long.getLong(STEADY_BYTES, 0);
@@ -49,9 +49,9 @@ final class HeapGarbage {
     }
 
     /**
-     * To be called each {@link #EVERY}. Collects what has been in use for two looks, if it is more than twice of what lives
-     * and more than the heap should need. A pause is as long as much lives: so none while a large request is under way, and
-     * they are rare however much it is.
+     * Called every {@link #EVERY}. Collects if, on two consecutive checks, the heap has grown by more than both the live set
+     * and the target size. Pause time grows with the live set, so this never collects during a large request, and collects
+     * less often as the live set grows.
      */
     void look() {
         long now = used.getAsLong();

@@ -1,5 +1,6 @@
 package io.metastore.server;
 
+import io.metastore.raft.FatalHandler;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
@@ -21,18 +22,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/** The server as a process: arguments and environment in, exit code out. */
+/** The command-line entry point: runs the server or a subcommand and sets the exit code. */
 public final class Main {
     private static final int EXIT_FAILURE = 1;
     private static final int EXIT_USAGE = 2;
-    /** A member that met damage or a failing disk after it had started to serve. */
+    /** A running member found corrupt data or a failing disk. */
     private static final int EXIT_FATAL = 3;
 
     private static final long STOP_SECONDS = 10;
-    /** Of a container. It ends with 0 when it is told to stop, as etcd does: another code would be told as a failure. */
+    /** As PID 1 of a container the server exits with 0 on SIGTERM, like etcd. Any other code is reported as a failure. */
     private static final long FIRST_PROCESS = 1;
 
-    /** Set by {@code bin/etcd}, of which tools expect etcd's lines and no others. */
+    /** Set by {@code bin/etcd}. Tools that parse its version output expect only the lines that etcd prints. */
     private static final String AS_ETCD = "METASTORE_AS_ETCD";
 
     private Main() {}
@@ -46,19 +47,19 @@ public final class Main {
 
     private static int run(List<String> line, Map<String, String> environment) {
         if (!line.isEmpty() && line.get(0).equals(SnapshotCommand.NAME)) {
-            logBesideTheOutput();
+            logToStandardError();
             return SnapshotCommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (!line.isEmpty() && line.get(0).equals(StatsCommand.NAME)) {
-            logBesideTheOutput();
+            logToStandardError();
             return StatsCommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (line.size() == 3 && line.get(0).equals(TrainingClient.NAME)) {
-            logBesideTheOutput();
+            logToStandardError();
             return TrainingClient.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (line.equals(List.of(TrainingRun.NAME))) {
-            // Set up as for a member: that is a part of each start, and learnt too.
+            // Flag parsing and log set-up are part of every start, so the training run includes them.
             return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
         }
         return runConfigured(line, environment, (config, log) -> {
@@ -67,7 +68,7 @@ public final class Main {
         });
     }
 
-    /** What a process does once it has its settings and its log. */
+    /** The work of the process, run after configuration and logging are set up. */
     private interface Task {
         /** Returns the exit code. */
         int run(ServerConfig config, Logger log) throws StartException;
@@ -112,8 +113,8 @@ public final class Main {
         }
     }
 
-    /** Unless it is told otherwise Logback writes to standard output, and all that there is to say. */
-    private static void logBesideTheOutput() {
+    /** Keeps the log out of a subcommand's output. By default Logback writes every level to standard output. */
+    private static void logToStandardError() {
         LogSetup.untilConfigured();
     }
 
@@ -139,11 +140,13 @@ public final class Main {
     }
 
     private static void serve(ServerConfig config, ServiceManager manager, Logger log) throws StartException {
-        MetaStoreServer server = MetaStoreServer.of(config, (what, cause) -> {
+        // A process needs no orderly shutdown after a fatal error: exiting is faster and cannot hang on a disk.
+        FatalHandler halt = (what, cause) -> {
             log.error(Fatal.MARKER, "fatal, this member stops: {}", what, cause);
             Runtime.getRuntime().halt(EXIT_FATAL);
-        });
-        server.start();
+        };
+        MetaStoreServer server = MetaStoreServer.of(config, halt);
+        server.start(halt);
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(
                         () -> {

@@ -20,6 +20,7 @@ import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.data.StartException;
+import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.monitoring.MemberMetrics;
 import io.metastore.server.monitoring.RaftMetrics;
 import io.metastore.server.peer.PeerDialer;
@@ -30,7 +31,6 @@ import io.metastore.server.replication.ProposalService;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.replication.Replicator;
 import io.metastore.server.replication.TimeoutCause;
-import io.metastore.server.slow.RoughClock;
 import io.metastore.server.tls.ClientTls;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
@@ -46,6 +46,7 @@ import io.metastore.storage.watch.WatchConfig;
 import io.metastore.storage.watch.WatchHub;
 import java.io.IOException;
 import java.net.URI;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -57,36 +58,43 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Puts a member together, by hand and in order: the state, raft and the other members, what the member does by itself, and at
- * last what clients reach. One member.
- */
+/** Starts one member. {@link #build} lists the start-up phases; their order matters for safety. */
 final class MemberBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(MemberBuilder.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration WAIT_LOG_INTERVAL = Duration.ofSeconds(10);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(20);
     private static final long RAFT_SNAPSHOT_BYTES = 256L << 20;
-    /** Longer than many small requests take together. */
+    /** An apply that takes this long is a large request, not a batch of small ones. */
     private static final Duration LONG_APPLY = Duration.ofMillis(200);
 
     private static final int NAME_LOOKUP_QUEUE = 64;
 
     private final ServerConfig config;
     private final FatalHandler fatal;
+    private final Runnable onRemoved;
+    private final CompletableFuture<Void> closing;
     private final Closer closer;
-    /** Set when it is open. */
-    private final AtomicReference<@Nullable KvEngine> toAbandon = new AtomicReference<>();
+    private final MemberThreads threads;
 
-    private final Commons commons;
+    /** The engine, once it is open. After a fatal error it must not flush on close. */
+    private final AtomicReference<@Nullable KvEngine> toAbandon = new AtomicReference<>();
 
     /** Completes when the cluster has removed this member. */
     private final CompletableFuture<Void> removal = new CompletableFuture<>();
 
-    /** Completes when another member says that this one has served, and there is nothing here of that. */
+    /** Completes when a peer reports that this member has served before, but the data directory has no record of it. */
     private final CompletableFuture<Void> dataLoss = new CompletableFuture<>();
 
-    /** @param closer gets what is opened, however far the start gets */
-    MemberBuilder(ServerConfig config, FatalHandler fatal, Closer closer) {
+    /**
+     * @param closing completes when the member must stop; exceptionally after a fatal error
+     * @param closer receives every resource as soon as it is open, so that a failed start can release it
+     */
+    MemberBuilder(
+            ServerConfig config,
+            FatalHandler fatal,
+            Runnable onRemoved,
+            CompletableFuture<Void> closing,
+            Closer closer) {
         this.config = config;
         this.fatal = (what, cause) -> {
             KvEngine opened = toAbandon.get();
@@ -95,125 +103,206 @@ final class MemberBuilder {
             }
             fatal.fatal(what, cause);
         };
+        this.onRemoved = onRemoved;
+        this.closing = closing;
         this.closer = closer;
-        this.commons = Commons.of(
-                config, closer, (thread, cause) -> this.fatal.fatal("thread " + thread.getName() + " died", cause));
+        this.threads = new MemberThreads(
+                "metastore-" + config.name() + "-",
+                (thread, cause) -> this.fatal.fatal("thread " + thread.getName() + " died", cause));
     }
 
-    /** Starts the member; returns when it serves. */
-    RunningMember build(Runnable onRemoved, CompletableFuture<Void> closing)
+    private record Storage(
+            DataDirectory data,
+            KvEngine engine,
+            StateMachine state,
+            WatchHub hub,
+            ExpiryQueue expiry,
+            long maxReadBytes) {}
+
+    /**
+     * The cluster that this member belongs to.
+     *
+     * @param configured its members according to the data directory, the flags and discovery
+     * @param forced whether {@code --force-new-cluster} drops all other members
+     */
+    private record Cluster(Bootstrap configured, boolean forced) {
+        Bootstrap effective() {
+            return forced ? configured.alone() : configured;
+        }
+
+        Identity identity() {
+            return configured.identity();
+        }
+    }
+
+    private record Peers(Cluster cluster, PeerNetwork network, FormerLife formerLife, PeerHashes hashes) {}
+
+    /** Starts the member and returns when it serves clients. */
+    RunningMember build()
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
         DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
+        ClientListeners listeners = ClientListeners.reserve(config, closer);
         PeerDialer dialer = new PeerDialer(ClientTls.load(config.peers().tls()));
-        // Who has never taken part, as its first start was cut short, has nothing to go on from and starts as ever.
-        boolean forced = config.forceNewCluster() && RaftNode.hasTakenPart(data.raft());
-        Bootstrap first = Bootstrap.of(config, data, dialer);
-        Identity identity = first.identity();
-        closer.register(commons.threads());
-        commons.repeat(RoughClock.TICK, commons.clock()::tick);
-        MemberMetrics.slowApplies(commons.metrics(), commons.slow()::count);
+        Bootstrap bootstrap = Bootstrap.of(config, data, dialer);
+        closer.register(threads);
+        Instrumentation instrumentation = Instrumentation.start(config.slow().apply(), threads);
+        Storage storage = openStorage(data);
+        Callers callers = Callers.start(config, storage.state(), threads, instrumentation.metrics(), closer);
+        Cluster cluster = resolveCluster(bootstrap, storage);
+        Peers peers = startPeers(cluster, storage, dialer);
 
+        // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
+        bootstrap.store(data, storage.state().appliedIndex());
+        Replica replica = startRaft(storage, peers, instrumentation);
+
+        // Raft elects a leader and replays the log while the services are built.
+        SpaceGuard disk = SpaceGuard.of(config.dataDir(), data.log());
+        Duties duties =
+                Duties.start(config, replica, storage.expiry(), disk, threads, instrumentation.metrics(), closer);
+        ClientFront.Prepared front = new ClientFront(config, replica, callers, duties, threads, instrumentation, closer)
+                .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry());
+        front.serveMetrics(closing::isCompletedExceptionally);
+
+        awaitReady(data, replica, peers.formerLife(), callers);
+        publish(cluster, replica, config.advertiseClientUrls());
+        duties.startUpkeep(config, threads, replica, disk, peers.hashes());
+        RunningMember member = serve(front, storage, cluster, replica);
+        closer.register(duties.handover()::handOver); // registered last, so it is the first step of a shutdown
+        return member;
+    }
+
+    private Storage openStorage(DataDirectory data) throws IOException {
         KvEngine engine = closer.register(openEngine(data));
         toAbandon.set(engine);
         MvccConfig storeConfig = MvccConfig.forHeap(Runtime.getRuntime().maxMemory());
         StateMachine state = closer.register(StateMachine.open(engine, storeConfig));
         LOG.debug("state opened revision={} appliedIndex={}", state.store().currentRevision(), state.appliedIndex());
-        first.store(data, state.appliedIndex());
-        Bootstrap known = state.members().members().isEmpty() ? first.withOthers(config) : first;
-        Bootstrap bootstrap = forced ? known.alone() : known;
         state.store().compactor().start();
         WatchHub hub = startWatchHub(state);
         ExpiryQueue expiry = new ExpiryQueue(System::nanoTime);
         state.leases().addListener(expiry);
-        Callers callers = Callers.of(commons, state);
+        return new Storage(data, engine, state, hub, expiry, storeConfig.maxReadBytes());
+    }
 
-        Quota quota = state.quota(config.quotaBytes());
-        OwnProposals own = new OwnProposals(identity.memberId());
-        long maxAnswerBytes = storeConfig.maxReadBytes();
-        Applier applier = new Applier(state, quota, own, commons.slow(), commons.requests(), maxAnswerBytes);
-        applier.onLeadership(MemberMetrics.leaderChanges(commons.metrics()));
-        Runnable wasRemoved = () -> {
-            removal.complete(null);
-            onRemoved.run();
-        };
-        FormerLife formerLife = formerLife(data, state, bootstrap.founders().size() == 1);
-        PeerNetwork peers = closer.register(ClusterPeers.start(
+    private Cluster resolveCluster(Bootstrap bootstrap, Storage storage) {
+        boolean hasMemberList = !storage.state().members().members().isEmpty();
+        // A member that crashed before its first vote has no data to force a cluster from, and starts normally.
+        boolean forced =
+                config.forceNewCluster() && RaftNode.hasTakenPart(storage.data().raft());
+        return new Cluster(hasMemberList ? bootstrap : bootstrap.withOthers(config), forced);
+    }
+
+    private Peers startPeers(Cluster cluster, Storage storage, PeerDialer dialer) throws IOException {
+        StateMachine state = storage.state();
+        Bootstrap bootstrap = cluster.effective();
+        FormerLife formerLife =
+                formerLife(storage.data(), state, bootstrap.founders().size() == 1);
+        PeerNetwork network = closer.register(ClusterPeers.start(
                 config,
                 bootstrap,
                 state.members(),
                 dialer,
-                commons.threads().pool("peer-names", 1, NAME_LOOKUP_QUEUE),
-                commons.threads().prefix(),
-                commons.timer(),
-                wasRemoved,
+                threads.pool("peer-names", 1, NAME_LOOKUP_QUEUE),
+                threads.prefix(),
+                threads.timer(),
+                this::removed,
                 formerLife));
-        ProposalService.refuseMeanwhile(peers);
-        PeerHashes hashes = new PeerHashes(state, peers, commons.admin(), config.requestTimeout());
+        ProposalService.refuseMeanwhile(network);
+        PeerHashes hashes = new PeerHashes(state, network, threads.admin(), config.requestTimeout());
+        return new Peers(cluster, network, formerLife, hashes);
+    }
+
+    private Replica startRaft(Storage storage, Peers peers, Instrumentation instrumentation)
+            throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
+        StateMachine state = storage.state();
+        Cluster cluster = peers.cluster();
+        long memberId = cluster.identity().memberId();
         if (config.corruptionChecks().atStart()) {
-            InitialCheck.run(identity.memberId(), state, hashes);
+            InitialCheck.run(memberId, state, peers.hashes());
         }
-        data.keepLogIn(config.walDir(), identity.memberId());
-        // Forced or not: who began with others, and has nothing of what they agreed on, does not begin anew alone.
-        RaftConfig raftConfig = raftConfig(data, known, peers);
-        if (forced) {
+        Quota quota = state.quota(config.quotaBytes());
+        OwnProposals own = new OwnProposals(memberId);
+        Applier applier = new Applier(
+                state, quota, own, instrumentation.slowApplies(), instrumentation.requests(), storage.maxReadBytes());
+        applier.onLeadership(MemberMetrics.leaderChanges(instrumentation.metrics()));
+
+        storage.data().keepLogIn(config.walDir(), memberId);
+        // Even when forced, a member that began with peers and has no committed entry must not bootstrap alone.
+        RaftConfig raftConfig = raftConfig(storage.data(), cluster.configured(), peers.network());
+        if (cluster.forced()) {
             ForcedCluster.force(raftConfig, state.members(), applier);
         }
         SpaceGuard stateDisk = SpaceGuard.of(config.dataDir());
-        // Before raft offers what is in the log: that is not on disk yet.
+        // Created before Raft replays the log, because replayed membership changes are not flushed yet.
         DurableMembers members =
-                new DurableMembers(state.members(), stateDisk::hasRoomNow, state::prepareSave, commons.admin());
-        RaftNode raft = closer.register(RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(commons.metrics())));
-        if (!raft.members().equals(RaftMembers.ofVoters(List.of(identity.memberId())))) {
-            formerLife.hasOthersInLog();
+                new DurableMembers(state.members(), stateDisk::hasRoomNow, state::prepareSave, threads.admin());
+        RaftNode raft =
+                closer.register(RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics())));
+        if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
+            peers.formerLife().hasOthersInLog();
         }
         LOG.debug("raft log opened");
-        Replicator replicator = startReplicator(identity.memberId(), raft, peers, own, applier);
-        Replica replica = new Replica(identity.memberId(), state, quota, applier, peers, raft, replicator);
-        startParting(replica, wasRemoved);
-        commons.repeat(DurableMembers.INTERVAL, members::follow);
-        HeapGarbage.ofServer(() -> applier.hasWorkedFor(LONG_APPLY))
-                .ifPresent(garbage -> commons.repeat(HeapGarbage.EVERY, garbage::look));
 
-        SpaceGuard disk = SpaceGuard.of(config.dataDir(), data.log());
-        Duties duties = Duties.start(commons, replica, expiry, disk);
-        // Meanwhile raft elects a leader, and offers what is in the log.
-        ClientFront.Prepared front =
-                new ClientFront(commons, replica, callers, duties).prepare(identity.clusterId(), hub, expiry);
-        front.serveMetrics();
-        await(raft.awaitReady(), Awaited.LEADER, identity.memberId(), closing);
+        Replicator replicator =
+                startReplicator(memberId, raft, peers.network(), own, applier, instrumentation.requests());
+        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, replicator);
+        startParting(replica);
+        threads.repeat(DurableMembers.INTERVAL, members::follow);
+        HeapGarbage.ofServer(() -> applier.hasWorkedFor(LONG_APPLY))
+                .ifPresent(garbage -> threads.repeat(HeapGarbage.EVERY, garbage::look));
+        return replica;
+    }
+
+    /** Waits until a leader is known and this member has applied all committed entries. */
+    private void awaitReady(DataDirectory data, Replica replica, FormerLife formerLife, Callers callers)
+            throws StartException, IOException, ExecutionException, InterruptedException {
+        RaftNode raft = replica.raft();
+        await(raft.awaitReady(), Awaited.LEADER, replica.memberId());
         if (!formerLife.serves()) {
-            throw Bootstrap.dataIsGone(identity.memberId());
+            throw Bootstrap.dataIsGone(replica.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
         if (callers.tokens() instanceof SimpleTokens simple) {
-            // From here on: a token in the part of the log that was replayed may long have ended.
-            // Not after catching up: who has logged in while this member was away is to be known here.
-            state.auth().addListener(simple);
-            commons.repeat(Duration.ofSeconds(1), simple::expire);
+            // After the replay, whose tokens may have expired long ago.
+            // Before catching up, so that tokens issued while this member was down are valid here.
+            replica.state().auth().addListener(simple);
+            threads.repeat(Duration.ofSeconds(1), simple::expire);
         }
         if (!data.isNew()) {
-            // The state on disk may be older than what clients were told, with permissions that are revoked since.
-            // A new member catches up by publishing itself, as etcd does at every start.
-            await(raft.reads().catchUp(), Awaited.AGREED_STATE, identity.memberId(), closing);
-            LOG.debug("caught up appliedIndex={}", state.appliedIndex());
+            // The state on disk may lack acknowledged writes, such as revoked permissions.
+            // A new member catches up by publishing its attributes, as etcd does at every start.
+            await(raft.reads().catchUp(), Awaited.COMMITTED_ENTRIES, replica.memberId());
+            LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
         }
         data.noteServing();
-        Publication publication =
-                new Publication(state.members(), replicator::submit, removal::isDone, closing::isDone);
-        publication.publish(me(identity, config.advertiseClientUrls()), bootstrap.founders());
-        duties.startUpkeep(commons, replica, disk, hashes);
+    }
 
-        RunningMember member = front.serve();
+    /** Commits this member's name and client URLs to the member list. */
+    private void publish(Cluster cluster, Replica replica, List<URI> clientUrls)
+            throws StartException, InterruptedException {
+        Member self = new Member(
+                replica.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
+        new Publication(replica.state().members(), replica.replicator()::submit, removal::isDone, closing::isDone)
+                .publish(self, cluster.effective().founders());
+    }
+
+    /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
+    private RunningMember serve(ClientFront.Prepared front, Storage storage, Cluster cluster, Replica replica)
+            throws StartException, IOException, InterruptedException {
+        storage.engine().onDamage(damage -> fatal.fatal("the state is damaged", damage));
+        RunningMember member = front.serve(closing::isCompletedExceptionally);
         List<URI> reachable = BoundPorts.in(config.advertiseClientUrls(), member.addresses());
         if (!reachable.equals(config.advertiseClientUrls())) {
-            publication.publish(me(identity, reachable), bootstrap.founders());
+            publish(cluster, replica, reachable);
         }
-        closer.register(duties.handover()::handOver); // the first to be done when the member stops
-        // Until here damage is a reason not to start, and so is the loss of all data.
-        engine.onDamage(damage -> fatal.fatal("the state is damaged", damage));
         var unused = dataLoss.thenRunAsync(
-                () -> fatal.fatal("the data is gone", Bootstrap.dataIsGone(identity.memberId())), commons.admin());
+                () -> fatal.fatal("the data is gone", Bootstrap.dataIsGone(replica.memberId())), threads.admin());
         return member;
+    }
+
+    private void removed() {
+        removal.complete(null);
+        onRemoved.run();
     }
 
     private KvEngine openEngine(DataDirectory data) throws IOException {
@@ -227,21 +316,21 @@ final class MemberBuilder {
     }
 
     private WatchHub startWatchHub(StateMachine state) {
-        // What the heap is meant to be; the launcher lets it grow beyond that for single requests.
+        // The target heap size. The launcher sets a higher maximum for single large requests.
         long heapBytes =
                 Long.getLong(HeapGarbage.STEADY_BYTES, Runtime.getRuntime().maxMemory());
         WatchHub hub = closer.register(WatchHub.start(
                 state.store(),
                 WatchConfig.forHeap(heapBytes),
-                commons.threads().factory("catch-up"),
+                threads.factory("catch-up"),
                 cause -> fatal.fatal("watch hub", cause)));
         state.addListener(hub);
         return hub;
     }
 
-    /** Knows from the data directory, before others can ask, whether this member has served from there. */
+    /** Reads whether this member has served from this data directory. Must run before peers can connect. */
     private FormerLife formerLife(DataDirectory data, StateMachine state, boolean foundedAlone) throws IOException {
-        // A state whose raft files are gone is no beginning: raft refuses it, and they may come back.
+        // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
         if (begins && !foundedAlone) {
             data.noteNew();
@@ -258,7 +347,8 @@ final class MemberBuilder {
     private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerNetwork peers) {
         Identity identity = bootstrap.identity();
         List<Long> founders = bootstrap.founders().stream().map(Member::id).toList();
-        return RaftConfig.of("cluster-%x".formatted(identity.clusterId()), identity.memberId(), founders, data.raft())
+        return RaftConfig.of(
+                        "cluster-" + Long.toHexString(identity.clusterId()), identity.memberId(), founders, data.raft())
                 .withTimeouts(config.electionTimeout(), config.heartbeatInterval())
                 .withReadTimeout(config.requestTimeout())
                 .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)
@@ -268,7 +358,12 @@ final class MemberBuilder {
     }
 
     private Replicator startReplicator(
-            long memberId, RaftNode raft, PeerNetwork peers, OwnProposals own, Applier applier) {
+            long memberId,
+            RaftNode raft,
+            PeerNetwork peers,
+            OwnProposals own,
+            Applier applier,
+            RequestMetrics metrics) {
         TimeoutCause timeouts = new TimeoutCause(raft, peers, memberId, config.electionTimeout());
         applier.onLeadership(timeouts::leadershipChanged);
         Replicator replicator = closer.register(new Replicator(
@@ -277,18 +372,18 @@ final class MemberBuilder {
                 own,
                 timeouts,
                 memberId,
-                commons.random().nextLong(),
+                new SecureRandom().nextLong(),
                 config.maxRequestBytes(),
-                commons.loops(),
+                threads.replies(),
                 config.requestTimeout(),
-                commons.requests()));
-        commons.repeat(RETRY_PAUSE, replicator::retryParked);
-        commons.repeat(Duration.ofMillis(500), () -> replicator.expire(System.nanoTime()));
-        var unused = new ProposalService(raft, peers, config.maxRequestBytes());
+                metrics));
+        threads.repeat(RETRY_PAUSE, replicator::retryParked);
+        threads.repeat(Duration.ofMillis(500), () -> replicator.expire(System.nanoTime()));
+        ProposalService.register(raft, peers, config.maxRequestBytes());
         return replicator;
     }
 
-    private void startParting(Replica replica, Runnable wasRemoved) {
+    private void startParting(Replica replica) {
         MemberStore members = replica.state().members();
         RaftNode raft = replica.raft();
         Parting parting = new Parting(
@@ -298,26 +393,26 @@ final class MemberBuilder {
                 () -> raft.isSoleVoter() && !members.members().isEmpty(),
                 replica.peers()::keep,
                 replica.peers()::forget,
-                wasRemoved);
-        commons.repeat(Parting.INTERVAL, parting::follow);
+                this::removed);
+        threads.repeat(Parting.INTERVAL, parting::follow);
     }
 
-    /** @param foundsAlone whether its next start would not wait for others, nor know that it had begun without data */
+    /** @param foundsAlone whether the next start would contact no peer, and so could not detect the loss again */
     private void dataIsLost(DataDirectory data, boolean foundsAlone) {
         if (foundsAlone) {
             try {
                 data.noteLost();
             } catch (IOException failure) {
-                LOG.warn("cannot note that the data of this member is gone", failure);
+                LOG.warn("failed to record that this member has lost its data", failure);
             }
         }
         dataLoss.complete(null);
     }
 
-    /** What a start needs of the others, and why that may take long. */
+    /** A start-up condition that depends on peers, with the likely reason for a long wait. */
     private enum Awaited {
-        LEADER("a leader", "not enough members have started, or they do not reach each other"),
-        AGREED_STATE("what the others have agreed on", "this member is far behind, or does not reach a majority");
+        LEADER("a leader", "not enough members have started, or they cannot reach each other"),
+        COMMITTED_ENTRIES("committed entries", "this member lags far behind the leader, or cannot reach a quorum");
 
         final String what;
         final String why;
@@ -328,18 +423,18 @@ final class MemberBuilder {
         }
     }
 
-    /** However long it takes, unless this member has no reason to go on. */
-    private void await(CompletableFuture<Void> done, Awaited awaited, long memberId, CompletableFuture<Void> closing)
+    /** Waits without a timeout, until the condition holds or the member is closed, removed or found to have lost data. */
+    private void await(CompletableFuture<Void> done, Awaited awaited, long memberId)
             throws ExecutionException, InterruptedException, StartException {
         CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss);
         while (true) {
             try {
-                ready.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                ready.get(WAIT_LOG_INTERVAL.toSeconds(), TimeUnit.SECONDS);
                 if (removal.isDone()) {
                     throw new StartException("the member has been permanently removed from the cluster");
                 }
                 if (closing.isDone()) {
-                    throw new StartException("closed while it waited for " + awaited.what);
+                    throw new StartException("closed while waiting for " + awaited.what);
                 }
                 if (dataLoss.isDone()) {
                     throw Bootstrap.dataIsGone(memberId);
@@ -349,11 +444,6 @@ final class MemberBuilder {
                 LOG.warn("waiting for {}: {}", awaited.what, awaited.why);
             }
         }
-    }
-
-    private Member me(Identity identity, List<URI> clientUrls) {
-        return new Member(
-                identity.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
     }
 
     private static List<String> texts(List<URI> urls) {

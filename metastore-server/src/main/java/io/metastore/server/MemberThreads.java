@@ -1,5 +1,6 @@
 package io.metastore.server;
 
+import io.metastore.server.replication.LoopContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,26 +13,49 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Makes a member's threads, each named after its role, and ends them all. */
+/** Owns a member's executors and names each thread after its role. A thread starts with its first task. */
 final class MemberThreads implements AutoCloseable {
+    private static final int ADMIN_QUEUE = 64;
+
     private final String prefix;
     private final Thread.UncaughtExceptionHandler onDeath;
     private final List<ExecutorService> executors = new ArrayList<>();
+    private final ScheduledExecutorService timer;
+    private final LoopContext replies;
+    private final ExecutorService admin;
 
     /**
-     * @param prefix begins every thread's name
-     * @param onDeath told when one of them dies of an exception: a thread that is missing is a member that is broken
+     * @param prefix the start of every thread name
+     * @param onDeath called when a thread dies of an exception, because the member cannot work without it
      */
     MemberThreads(String prefix, Thread.UncaughtExceptionHandler onDeath) {
         this.prefix = prefix;
         this.onDeath = onDeath;
+        this.timer = newTimer("maintenance");
+        this.replies = LoopContext.shared(pool("reply", 1, Integer.MAX_VALUE));
+        this.admin = pool("admin", 1, ADMIN_QUEUE);
+    }
+
+    /** Runs short periodic and delayed tasks. */
+    ScheduledExecutorService timer() {
+        return timer;
+    }
+
+    /** Completes calls that have no event loop, such as in-process calls. */
+    LoopContext replies() {
+        return replies;
+    }
+
+    /** Runs slow maintenance tasks, one at a time. */
+    ExecutorService admin() {
+        return admin;
     }
 
     String prefix() {
         return prefix;
     }
 
-    /** A fixed pool with a bounded queue that refuses what does not fit. */
+    /** Creates a fixed-size pool that rejects tasks when its queue is full. */
     ExecutorService pool(String role, int threads, int queued) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads, threads, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(queued), factory(role));
@@ -40,19 +64,19 @@ final class MemberThreads implements AutoCloseable {
         return pool;
     }
 
-    ScheduledExecutorService timer(String role) {
-        ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, factory(role));
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        executors.add(timer);
-        return timer;
+    private ScheduledExecutorService newTimer(String role) {
+        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, factory(role));
+        executor.setRemoveOnCancelPolicy(true);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        executors.add(executor);
+        return executor;
     }
 
     /**
-     * Runs the task again and again on the timer until the member stops. What a task throws is as fatal as the death of a
-     * thread: a timer that has silently ended would look like a member that works.
+     * Runs the task periodically until the member stops. An exception is fatal: it cancels the task, and the member would
+     * otherwise look healthy without it.
      */
-    void repeat(ScheduledExecutorService timer, Duration pause, Runnable task) {
+    void repeat(Duration pause, Runnable task) {
         var unused = timer.scheduleWithFixedDelay(
                 () -> {
                     try {
@@ -84,7 +108,7 @@ final class MemberThreads implements AutoCloseable {
         try {
             for (ExecutorService executor : executors) {
                 if (!executor.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    return; // daemon threads: they cannot hold the process
+                    return; // daemon threads do not keep the JVM alive
                 }
             }
         } catch (InterruptedException interrupted) {

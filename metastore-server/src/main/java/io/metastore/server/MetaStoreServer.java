@@ -1,5 +1,6 @@
 package io.metastore.server;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.ManagedChannel;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.raft.FatalHandler;
@@ -21,28 +22,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member, to be run by a process or inside another program.
+ * One cluster member, run as a process or embedded in another program. Thread-safe.
  *
- * <p>NEW, then STARTED by {@link #start}, then for good CLOSED by {@link #close} or FAILED by a damaged or full disk. No
- * static state but a list of the directories in use, no exit, no shutdown hook; after {@code close} no thread, port or native
- * handle of its own is left, only what libraries keep for a whole JVM: a few idle daemon threads. Thread-safe.
+ * <p>A server starts once. It runs until it is closed, is removed from its cluster, or has a fatal error such as corrupt data
+ * or a failed disk write. After a fatal error it rejects all calls at once, gives up leadership, closes itself, fails
+ * {@link #whenTerminated} and then calls the {@linkplain Builder#onFatal handler}.
+ *
+ * <p>It never exits the JVM and installs no shutdown hook. Its only static state is the list of data directories in use.
+ * Closing releases all its threads, ports and native handles; a few idle daemon threads of shared libraries remain.
  */
 public final class MetaStoreServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetaStoreServer.class);
+    private static final long HANDLER_WAIT_SECONDS = 2;
 
     private final ServerConfig config;
     private final FatalHandler onFatal;
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final AtomicBoolean removed = new AtomicBoolean();
-    /** Completes when this is to end, perhaps while it still starts. */
+    /** Completes when the member must stop, possibly during start-up; exceptionally after a fatal error. */
     private final CompletableFuture<Void> closing = new CompletableFuture<>();
+    /** The first fatal error. */
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
-    private @Nullable RunningMember member;
+    private volatile @Nullable RunningMember member;
+    /** Closes a failed member and then runs the handler. */
+    private volatile @Nullable Thread failureThread;
 
     private MetaStoreServer(ServerConfig config, FatalHandler onFatal) {
         this.config = config;
@@ -50,9 +60,9 @@ public final class MetaStoreServer implements AutoCloseable {
     }
 
     /**
-     * A server of this configuration.
+     * Creates a server that is not started yet.
      *
-     * @param onFatal told, on any thread, when the member cannot go on; it has then stopped answering
+     * @param onFatal see {@link Builder#onFatal}
      */
     public static MetaStoreServer of(ServerConfig config, FatalHandler onFatal) {
         return new MetaStoreServer(config, onFatal);
@@ -63,49 +73,68 @@ public final class MetaStoreServer implements AutoCloseable {
     }
 
     /**
-     * Starts the member; returns when it serves. One of several waits for the others, until {@link #close} at most.
+     * Starts the member and returns when it serves clients. In a cluster it waits for a quorum, or until {@link #close}.
      *
-     * @throws StartException if it cannot, with a message for the operator; nothing is left open then
+     * @throws StartException if the member cannot start; the message names the cause, and nothing is left open
      */
-    public synchronized MetaStoreServer start() throws StartException {
-        if (member != null || terminated.isDone()) {
-            throw new IllegalStateException("a server starts once");
-        }
-        member = RunningMember.start(config, this::failed, this::removed, closing);
+    public MetaStoreServer start() throws StartException {
+        start(this::failed);
         return this;
     }
 
-    void failed(String what, Throwable cause) {
-        LOG.error("member failed: {}", what, cause);
-        closing.completeExceptionally(cause);
-        terminated.completeExceptionally(cause);
-        onFatal.fatal(what, cause);
+    /** Starts with another reaction to fatal errors, which runs on the failing thread. {@link Main} halts the JVM there. */
+    synchronized void start(FatalHandler reaction) throws StartException {
+        if (member != null || terminated.isDone()) {
+            throw new IllegalStateException("a server can be started only once");
+        }
+        member = RunningMember.start(config, reaction, this::removed, closing);
     }
 
-    /** The cluster has removed this member: it stops, a moment later, so that who asked for it hears of it. */
+    /** Handles a fatal error. The caller may hold locks that the shutdown needs, so the shutdown gets its own thread. */
+    void failed(String what, Throwable cause) {
+        if (!failure.compareAndSet(null, cause)) {
+            LOG.warn("further error in a failed member: {}", what, cause);
+            return;
+        }
+        closing.completeExceptionally(cause); // from here on the listeners reject all input
+        LOG.error("member failed: {}", what, cause);
+        startThread("stop-failed", () -> {
+            failureThread = Thread.currentThread();
+            try {
+                closeMember();
+            } finally {
+                terminated.completeExceptionally(cause);
+                onFatal.fatal(what, cause);
+            }
+        });
+    }
+
+    private void startThread(String role, Runnable task) {
+        Thread thread = new Thread(task, "metastore-" + config.name() + "-" + role);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** Stops a member that the cluster has removed. The delay lets the MemberRemove response reach its client. */
     private void removed() {
         if (!removed.compareAndSet(false, true)) {
             return;
         }
         LOG.warn("server error error=\"the member has been permanently removed from the cluster\"");
         LOG.warn("data-dir used by this member must be removed dir={}", config.dataDir());
-        Thread stopping = new Thread(
-                () -> {
-                    try {
-                        TimeUnit.SECONDS.sleep(1);
-                    } catch (InterruptedException atOnce) {
-                        Thread.currentThread().interrupt();
-                    }
-                    close();
-                },
-                "stop-removed");
-        stopping.setDaemon(true);
-        stopping.start();
+        startThread("stop-removed", () -> {
+            try {
+                TimeUnit.SECONDS.sleep(1);
+            } catch (InterruptedException atOnce) {
+                Thread.currentThread().interrupt();
+            }
+            close();
+        });
     }
 
     /**
-     * Where clients reach this member: {@code host:port}, with the real ports where 0 was asked for, or {@code unix://} and an
-     * absolute path.
+     * Returns the client endpoints: {@code host:port} with the port actually bound, or {@code unix://} followed by an absolute
+     * path.
      */
     public List<String> clientEndpoints() {
         List<String> endpoints = new ArrayList<>();
@@ -119,19 +148,19 @@ public final class MetaStoreServer implements AutoCloseable {
         return endpoints;
     }
 
-    /** In brackets where the host is an IPv6 address, which has colons itself. */
+    /** Joins host and port, with brackets around an IPv6 address. */
     private static String endpoint(String host, int port) {
         boolean isBare = host.indexOf(':') >= 0 && !host.startsWith("[");
         return (isBare ? "[" + host + "]" : host) + ":" + port;
     }
 
-    /** A gRPC channel to this member that opens no socket. The caller shuts it down. */
+    /** Creates an in-process gRPC channel to this member. The caller must shut it down. */
     public ManagedChannel channel() {
-        // What its callers are told they are told on gRPC's threads: they may wait there for what this member's own do.
+        // No direct executor: callbacks run on gRPC's pool, so they can block on calls to this member.
         return InProcessChannelBuilder.forName(running().inProcessName()).build();
     }
 
-    /** Completes when the member has stopped; exceptionally when it had to. */
+    /** Completes when the member has stopped and released its resources; exceptionally after a fatal error. */
     public CompletableFuture<Void> whenTerminated() {
         return terminated.copy();
     }
@@ -140,32 +169,58 @@ public final class MetaStoreServer implements AutoCloseable {
         try {
             terminated.get();
         } catch (ExecutionException failed) {
-            LOG.debug("ended by a failure", failed);
+            LOG.debug("stopped after a fatal error", failed);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private synchronized RunningMember running() {
-        if (member == null) {
+    private RunningMember running() {
+        RunningMember started = member;
+        if (started == null) {
+            synchronized (this) { // waits for a start in progress
+                started = member;
+            }
+        }
+        if (started == null) {
             throw new IllegalStateException("the server is not running");
         }
-        return member;
+        return started;
     }
 
+    /** Transfers leadership, stops the member and releases its resources. Idempotent, and safe in the fatal error handler. */
     @Override
     public void close() {
         closing.complete(null);
         synchronized (this) {
-            if (member != null) {
-                member.close();
-                member = null;
-            }
+            closeMember();
+            member = null;
         }
-        terminated.complete(null);
+        Throwable cause = failure.get();
+        if (cause == null) {
+            terminated.complete(null);
+        } else {
+            terminated.completeExceptionally(cause);
+            awaitHandler();
+        }
     }
 
-    /** Sets what an embedding program wants to be different from the defaults. */
+    /** The wait is bounded because the handler may be waiting for this thread, as System.exit does for a shutdown hook. */
+    private void awaitHandler() {
+        Thread thread = failureThread;
+        if (thread != null && !thread.equals(Thread.currentThread())) {
+            Uninterruptibles.joinUninterruptibly(thread, HANDLER_WAIT_SECONDS, TimeUnit.SECONDS);
+        }
+    }
+
+    private synchronized void closeMember() {
+        RunningMember started = member;
+        if (started != null) {
+            started.close();
+        }
+    }
+
+    /** Configures an embedded member. By default it is a single-member cluster on free loopback ports. */
     public static final class Builder {
         private final Map<Flag, String> options = new EnumMap<>(Flag.class);
         private FatalHandler onFatal = (what, cause) -> {};
@@ -184,7 +239,7 @@ public final class MetaStoreServer implements AutoCloseable {
             return option(Flag.DATA_DIR, directory.toString());
         }
 
-        /** Where to listen; port 0 means any free one. */
+        /** Sets the address to listen on and advertise to clients. Port 0 selects a free port. */
         public Builder clientAddress(String host, int port) {
             String url = "http://" + endpoint(host, port);
             return option(Flag.LISTEN_CLIENT_URLS, url).option(Flag.ADVERTISE_CLIENT_URLS, url);
@@ -194,26 +249,29 @@ public final class MetaStoreServer implements AutoCloseable {
             return option(Flag.STORAGE_ENGINE, engine == ServerConfig.StorageEngine.MEMORY ? "memory" : "rocksdb");
         }
 
-        /** Any option of the server by its flag. */
+        /** Sets any server option, with the value that its command-line flag takes. */
         public Builder option(Flag flag, String value) {
             options.put(flag, value);
             return this;
         }
 
+        /**
+         * Sets the handler for a fatal error. It is called at most once, on a thread of its own, after the member has closed
+         * itself. It may block, call {@link MetaStoreServer#close}, or start a new server on the same data directory.
+         */
         public Builder onFatal(FatalHandler handler) {
             this.onFatal = handler;
             return this;
         }
 
         /**
-         * Checks what was set.
+         * Validates the options and creates a server that is not started yet.
          *
-         * @throws IllegalArgumentException naming all that is wrong
+         * @throws IllegalArgumentException listing every invalid option
          */
         public MetaStoreServer build() {
             if (!options.containsKey(Flag.INITIAL_CLUSTER) && !options.containsKey(Flag.DISCOVERY_SRV)) {
-                // Ids are made of URLs and token: alone in its cluster, this member must not be taken for its
-                // neighbour.
+                // IDs derive from peer URLs and the token. A unique token keeps single-member clusters apart.
                 options.putIfAbsent(Flag.INITIAL_CLUSTER_TOKEN, "embedded-" + UUID.randomUUID());
             }
             try {

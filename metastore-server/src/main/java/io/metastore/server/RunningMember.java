@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** A member that serves. What it is made of is put together by {@link MemberBuilder}. */
+/** A member that serves clients. {@link MemberBuilder} starts it. */
 final class RunningMember implements AutoCloseable {
     private final Closer closer;
     private final GrpcServer grpc;
@@ -24,13 +24,13 @@ final class RunningMember implements AutoCloseable {
         this.inProcessName = inProcessName;
     }
 
-    /** Returns when the member serves; fails if it still waits for the others when {@code closing} completes. */
+    /** Returns when the member serves clients. Fails if {@code closing} completes while it waits for its peers. */
     static RunningMember start(
             ServerConfig config, FatalHandler fatal, Runnable onRemoved, CompletableFuture<Void> closing)
             throws StartException {
         Closer closer = new Closer();
         try {
-            return new MemberBuilder(config, fatal, closer).build(onRemoved, closing);
+            return new MemberBuilder(config, fatal, onRemoved, closing, closer).build();
         } catch (EngineException failure) {
             closer.close();
             throw new StartException(withReason(failure), failure);
@@ -47,7 +47,7 @@ final class RunningMember implements AutoCloseable {
         }
     }
 
-    /** Of an address that cannot be bound the message alone does not say whether it is taken or another machine's. */
+    /** Appends the cause. For a bind error, only the cause says whether the address is in use or not local. */
     private static String withReason(Exception failure) {
         String message = String.valueOf(failure.getMessage());
         String reason = failure.getCause() == null ? null : failure.getCause().getMessage();

@@ -12,9 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 
-/** The process that loads a member in training. */
+/** The client process that generates load during an AOT/CDS training run. */
 final class TrainingClient {
-    /** The first argument. */
+    /** The subcommand name. */
     static final String NAME = "train-client";
 
     private static final int HTTP_MILLIS = 10_000;
@@ -24,7 +24,7 @@ final class TrainingClient {
     /**
      * Prints how many rounds of requests succeeded, and returns the exit code.
      *
-     * @param arguments two: the member's host and port, and for how many seconds to load it
+     * @param arguments the member's {@code host:port} and the duration in seconds
      */
     static int run(List<String> arguments, PrintStream out, PrintStream err) {
         ManagedChannel channel =
@@ -45,7 +45,7 @@ final class TrainingClient {
         }
     }
 
-    /** For metrics, and for a key as JSON. Whether the member works the load has told. */
+    /** Exercises the metrics endpoint and the JSON gateway. The gRPC load has already shown that the member works. */
     private static void askByHttp(String endpoint) {
         try {
             read(connect(endpoint + "/metrics"));
@@ -56,7 +56,7 @@ final class TrainingClient {
             }
             read(range);
         } catch (IOException passedOver) {
-            // Then the first to ask waits a little longer.
+            // Harmless: the first real HTTP request is only slower.
         }
     }
 

@@ -30,8 +30,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What clients do to a member in training: puts and gets mostly, and now and then the rest. What fails is passed over, for there
- * may be an election on a slow machine.
+ * The workload of a training run: mostly puts and gets, with occasional other calls. Failed calls are ignored, because a slow
+ * machine can cause an election.
  */
 final class TrainingLoad {
     private static final int CLIENTS = 8;
@@ -47,7 +47,7 @@ final class TrainingLoad {
         this.endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    /** Returns when the time is over: how many rounds of requests succeeded. */
+    /** Runs for the given time and returns the number of successful rounds of requests. */
     long run() throws ExecutionException, InterruptedException {
         WatchGrpc.newStub(channel)
                 .watch(new Ignored())
@@ -85,7 +85,7 @@ final class TrainingLoad {
                 }
                 succeeded++;
             } catch (StatusRuntimeException passedOver) {
-                // The next may succeed.
+                // The next call may succeed.
             }
         }
         return succeeded;
@@ -121,7 +121,7 @@ final class TrainingLoad {
         MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
     }
 
-    /** One of a small store is over before its methods count as hot; one of a large store should not begin cold. */
+    /** Repeated, because on a small store one call finishes before its methods become hot, and a large store needs them hot. */
     private void takeSnapshots() {
         for (int i = 0; i < SNAPSHOTS; i++) {
             try {
@@ -129,7 +129,7 @@ final class TrainingLoad {
                         .snapshot(SnapshotRequest.getDefaultInstance())
                         .forEachRemaining(part -> {});
             } catch (StatusRuntimeException passedOver) {
-                // The next may succeed.
+                // The next call may succeed.
             }
         }
     }
@@ -138,7 +138,7 @@ final class TrainingLoad {
         return ByteString.copyFromUtf8("train/" + number);
     }
 
-    /** Takes events and does nothing with them. */
+    /** Discards watch events. */
     private static final class Ignored implements StreamObserver<WatchResponse> {
         @Override
         public void onNext(WatchResponse response) {}

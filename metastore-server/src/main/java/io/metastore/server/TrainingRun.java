@@ -25,12 +25,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code metastore train}: some seconds of a member alone, of the same started again, and of three together, under a load of
- * their own, and a start of two that speak TLS. From that the JVM learns which classes are needed and which methods are hot. The
- * launcher has it keep that in a file beside the program, and starts with it from then on.
+ * {@code metastore train}: the AOT/CDS training run. It puts load on a single member, on that member after a restart and on a
+ * three-member cluster, and starts two members with TLS. The JVM records the loaded classes and hot methods in a file next to
+ * the program, which the launcher uses for later starts.
  */
 final class TrainingRun {
-    /** The first argument. */
+    /** The subcommand name. */
     static final String NAME = "train";
 
     private static final long SECONDS_ALONE = 6;
@@ -49,7 +49,7 @@ final class TrainingRun {
             long succeeded;
             Path directory = Files.createTempDirectory("metastore-train");
             try {
-                // The authorities of the system: no member here looks at them.
+                // Loads the system's CAs, which no member of the training run uses.
                 var unused = ClientTls.load(TlsConfig.NONE).context();
                 TrainingRun training = new TrainingRun(directory);
                 succeeded = training.load(1, SECONDS_ALONE);
@@ -95,7 +95,7 @@ final class TrainingRun {
         }
     }
 
-    /** Without a load: what is hot would else be learnt of TLS too, which most members do without. */
+    /** Runs no load, to keep TLS out of the method profiles: most members do not use it. */
     private void startWithTls() throws IOException, ExecutionException, InterruptedException {
         List<MetaStoreServer> members = new ArrayList<>();
         try {
@@ -105,7 +105,7 @@ final class TrainingRun {
         }
     }
 
-    /** All at once, as each waits for the others before it serves. */
+    /** Starts the members concurrently, because each waits for a quorum. */
     private static void start(List<Callable<MetaStoreServer>> starts, List<MetaStoreServer> started)
             throws ExecutionException, InterruptedException {
         ExecutorService threads = Executors.newFixedThreadPool(starts.size());
@@ -126,13 +126,13 @@ final class TrainingRun {
         }
     }
 
-    /** From a process of its own: else the JVM would learn how clients use what they share with servers, and serve slower for long. */
+    /** Runs the client in its own process. Client use of shared gRPC code would skew the profiles and slow the server. */
     private static long load(MetaStoreServer member, long seconds) throws IOException, InterruptedException {
         ProcessBuilder process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
-                        // The JVM's own log would come before the number.
+                        // JVM log lines would precede the result on standard output.
                         "-Xlog:disable",
                         "-Xlog:all=warning:stderr",
                         "-Dcom.google.protobuf.use_unsafe_pre22_gencode=true",
@@ -151,7 +151,7 @@ final class TrainingRun {
         try (BufferedReader output = client.inputReader(StandardCharsets.US_ASCII)) {
             String succeeded = output.readLine();
             if (succeeded == null) {
-                throw new IOException("the client ended with exit code " + client.waitFor());
+                throw new IOException("the client exited with code " + client.waitFor());
             }
             return Long.parseLong(succeeded);
         } finally {
@@ -159,14 +159,14 @@ final class TrainingRun {
         }
     }
 
-    /** @param scheme of the URLs between them */
+    /** @param scheme the scheme of the peer URLs */
     private List<Callable<MetaStoreServer>> members(int size, String scheme) throws IOException {
         Map<String, String> peerUrls = new LinkedHashMap<>();
         for (String url : freeUrls(size, scheme)) {
             peerUrls.put(size + "-" + (peerUrls.size() + 1), url);
         }
         String all = peerUrls.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
-        // Calls are served with an audit log and without: the JVM takes a way that it has not seen here for a rare one.
+        // Train with and without an audit log: the JIT treats a branch that it has not seen as rare.
         String auditLog = size == 1 ? directory.resolve("audit.log").toString() : "";
         List<Callable<MetaStoreServer>> members = new ArrayList<>();
         peerUrls.forEach((name, url) -> members.add(() -> MetaStoreServer.builder()

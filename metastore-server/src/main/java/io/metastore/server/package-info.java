@@ -1,4 +1,4 @@
-/** A member, put together from parts that do not know each other, and the process around it. */
+/** The embedding API, the command-line entry point, and the start-up code that wires a member together. */
 @NullMarked
 package io.metastore.server;
 

@@ -3,6 +3,7 @@ package io.metastore.server;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -24,6 +25,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FreePorts;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -153,7 +155,7 @@ class EmbeddingTest {
 
         int port = runAndClose("second");
 
-        assertThat(threads()).isSubsetOf(threads);
+        assertThreadsExit(threads);
         assertThat(openFiles()).isSubsetOf(files);
         assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), port).close())
                 .isInstanceOf(ConnectException.class);
@@ -172,7 +174,7 @@ class EmbeddingTest {
         server.close();
 
         assertThat(Thread.interrupted()).isTrue();
-        assertThat(threads()).isSubsetOf(threads);
+        assertThreadsExit(threads);
         assertThat(openFiles()).isSubsetOf(files);
     }
 
@@ -280,9 +282,7 @@ class EmbeddingTest {
     /** Files below our directory that this process holds open: a native handle that is left holds some. */
     private Set<Path> openFiles() throws Exception {
         Path descriptors = Path.of("/proc/self/fd");
-        if (!Files.isDirectory(descriptors)) {
-            return Set.of();
-        }
+        assumeThat(descriptors).as("open files are listed in /proc").isDirectory();
         try (Stream<Path> all = Files.list(descriptors)) {
             return all.flatMap(descriptor -> {
                         try {
@@ -296,18 +296,47 @@ class EmbeddingTest {
         }
     }
 
+    /** The peer port is bound after the engine is open, threads have started and the client port is reserved. */
     @Test
     void aStartThatFailsLeavesNothing() throws Exception {
+        runAndClose("first");
+        Set<Path> files = openFiles();
+        Set<String> threads = threads();
+        int clientPort = FreePorts.next();
+
+        try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            MetaStoreServer server = builder("n", StorageEngine.ROCKSDB)
+                    .clientAddress("127.0.0.1", clientPort)
+                    .option(Flag.LISTEN_PEER_URLS, "http://127.0.0.1:" + busy.getLocalPort())
+                    .build();
+            assertThatThrownBy(server::start).hasMessageContaining("Address already in use");
+        }
+
+        assertThat(directory.resolve("n/member/state"))
+                .as("the engine was opened")
+                .isNotEmptyDirectory();
+        assertThreadsExit(threads);
+        assertThat(openFiles()).isSubsetOf(files);
+        new ServerSocket(clientPort, 1, InetAddress.getLoopbackAddress()).close();
+    }
+
+    /** An executor reports termination just before its last thread exits. */
+    private static void assertThreadsExit(Set<String> except) {
+        Eventually.await(
+                Duration.ofSeconds(10),
+                () -> "only " + except + " remain of " + threads(),
+                () -> except.containsAll(threads()));
+    }
+
+    @Test
+    void dataDirectoryInUseIsRefused() throws Exception {
         try (MetaStoreServer holder =
                 builder("held", StorageEngine.ROCKSDB).build().start()) {
             assertThat(holder.clientEndpoints()).isNotEmpty();
-            Set<String> threads = threads();
 
             assertThatThrownBy(
                             () -> builder("held", StorageEngine.ROCKSDB).build().start())
                     .hasMessageContaining("in use by another process");
-
-            assertThat(threads()).isSubsetOf(threads);
         }
     }
 
@@ -402,14 +431,15 @@ class EmbeddingTest {
         }
     }
 
+    /** Leaves an identity without a log: the WAL directory cannot be created. */
     private void failBeforeThereIsALog() throws Exception {
-        try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            assertThatThrownBy(() -> builder("n", StorageEngine.ROCKSDB)
-                            .option(Flag.LISTEN_PEER_URLS, "http://127.0.0.1:" + busy.getLocalPort())
-                            .build()
-                            .start())
-                    .isInstanceOf(StartException.class);
-        }
+        Path file = Files.createFile(directory.resolve("file"));
+        assertThatThrownBy(() -> builder("n", StorageEngine.ROCKSDB)
+                        .option(Flag.WAL_DIR, file.toString())
+                        .build()
+                        .start())
+                .isInstanceOf(StartException.class);
+        assertThat(directory.resolve("n/member/identity")).exists();
     }
 
     /** From a disk that was not mounted, say. */

@@ -41,6 +41,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,9 +135,11 @@ public final class GrpcServer implements AutoCloseable {
      * Binds and serves.
      *
      * @param services none where all listeners are for HTTP; then nothing is served in process
+     * @param failed whether the member has had a fatal error; from then on all input is rejected
      * @throws IOException if an address cannot be bound; nothing is left open then
      */
-    public static GrpcServer start(Settings settings, List<ServerServiceDefinition> services, Front front)
+    public static GrpcServer start(
+            Settings settings, List<ServerServiceDefinition> services, Front front, BooleanSupplier failed)
             throws IOException {
         boolean epoll = Epoll.isAvailable();
         int threads = settings.eventLoops() > 0
@@ -155,6 +158,7 @@ public final class GrpcServer implements AutoCloseable {
                 acceptLoop,
                 loops,
                 connections,
+                new FailureGate(failed),
                 new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
                 new RequestBudget(Math.max(4L * settings.maxInboundMessageBytes(), settings.requestBytes())),
@@ -176,7 +180,7 @@ public final class GrpcServer implements AutoCloseable {
                 listener.getListenSockets().forEach(address -> bound.add(socket.bound(address)));
             }
             if (!services.isEmpty()) {
-                servers.add(inProcess(settings, services).start());
+                servers.add(inProcess(settings, services, sockets.gate).start());
             }
             server = new GrpcServer(acceptLoop, loops, servers, httpPorts, connections, bound);
         } catch (IOException | RuntimeException failure) {
@@ -274,6 +278,7 @@ public final class GrpcServer implements AutoCloseable {
             EventLoopGroup acceptLoop,
             EventLoopGroup loops,
             AcceptedConnections connections,
+            FailureGate gate,
             AddressLimit perAddress,
             ConnectionLimit limit,
             RequestBudget requests,
@@ -281,15 +286,16 @@ public final class GrpcServer implements AutoCloseable {
         ChannelFactory<ServerChannel> channels(ListenSocket socket) {
             return () -> {
                 ServerChannel channel = socket.channels().newChannel();
-                channel.pipeline().addLast(perAddress, limit, connections);
+                channel.pipeline().addLast(perAddress, limit, connections, gate);
                 return channel;
             };
         }
     }
 
-    private static Server inProcess(Settings settings, List<ServerServiceDefinition> services) {
-        InProcessServerBuilder builder =
-                InProcessServerBuilder.forName(settings.inProcessName()).directExecutor();
+    private static Server inProcess(Settings settings, List<ServerServiceDefinition> services, FailureGate gate) {
+        InProcessServerBuilder builder = InProcessServerBuilder.forName(settings.inProcessName())
+                .directExecutor()
+                .intercept(gate);
         services.forEach(builder::addService);
         return builder.build();
     }

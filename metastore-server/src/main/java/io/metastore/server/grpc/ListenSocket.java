@@ -77,13 +77,24 @@ record ListenSocket(SocketAddress address, @Nullable Path file, ChannelFactory<S
      * @throws IOException if the file is something else
      */
     void free() throws IOException {
-        if (file == null || !Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-            return;
+        if (file != null && socketExists(file)) {
+            Files.delete(file);
+        }
+    }
+
+    /**
+     * Whether a socket exists at this path.
+     *
+     * @throws IOException if another kind of file does
+     */
+    static boolean socketExists(Path file) throws IOException {
+        if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            return false;
         }
         if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isOther()) {
             throw new IOException("cannot listen on %s: it is there, and not a socket".formatted(file));
         }
-        Files.delete(file);
+        return true;
     }
 }

@@ -21,13 +21,18 @@ public final class ProposalService implements PeerNetwork.Handler {
     private final RaftNode raft;
     private final int maxEntryBytes;
 
-    /**
-     * @param maxRequestBytes what members take from clients
-     */
-    public ProposalService(RaftNode raft, PeerNetwork peers, int maxRequestBytes) {
+    private ProposalService(RaftNode raft, int maxEntryBytes) {
         this.raft = raft;
-        this.maxEntryBytes = Replicator.maxEntryBytes(maxRequestBytes);
-        peers.handle(METHOD, this);
+        this.maxEntryBytes = maxEntryBytes;
+    }
+
+    /**
+     * Starts accepting proposals that peers forward.
+     *
+     * @param maxRequestBytes the size limit of client requests
+     */
+    public static void register(RaftNode raft, PeerNetwork peers, int maxRequestBytes) {
+        peers.handle(METHOD, new ProposalService(raft, Replicator.maxEntryBytes(maxRequestBytes)));
     }
 
     /**
@@ -60,7 +65,8 @@ public final class ProposalService implements PeerNetwork.Handler {
             return;
         }
         if (entry.memberId() != from || entry.commands().isEmpty()) {
-            reply.failed(new PeerException(PeerException.Kind.BUSY, "not an entry of member %x".formatted(from)));
+            reply.failed(
+                    new PeerException(PeerException.Kind.BUSY, "not an entry of member " + Long.toHexString(from)));
             return;
         }
         raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));

@@ -60,7 +60,7 @@ class GrpcServerTest {
                 100,
                 new KeepAlive(Duration.ZERO, Duration.ZERO, Duration.ZERO),
                 false);
-        GrpcServer server = GrpcServer.start(settings, List.of(), new GrpcServer.Front(null, http, http));
+        GrpcServer server = GrpcServer.start(settings, List.of(), new GrpcServer.Front(null, http, http), () -> false);
         try (Socket client = new Socket(address.getAddress(), address.getPort())) {
             client.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(US_ASCII));
 

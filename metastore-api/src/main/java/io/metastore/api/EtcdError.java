@@ -4,14 +4,14 @@ import io.grpc.Status;
 import io.grpc.Status.Code;
 
 /**
- * The errors etcd clients know. Clients match on the text, so every character of it is part of the contract. The code is
- * the one etcd sends, which for two entries is not the one its clients assume.
+ * etcd's errors. Clients match on the exact text, so it must not change. Each code is the one that etcd sends, which
+ * for two errors differs from the code that its clients assume.
  */
 public enum EtcdError {
     // Keys and transactions
 
     EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
-    /** A put that keeps the value or the lease of a key which doesn't exist; also an operation without a kind. */
+    /** A put with ignore_value or ignore_lease on a missing key, or a transaction operation without a request. */
     KEY_NOT_FOUND(Code.INVALID_ARGUMENT, "etcdserver: key not found"),
     VALUE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: value is provided"),
     LEASE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: lease is provided"),
@@ -22,13 +22,13 @@ public enum EtcdError {
     FUTURE_REVISION(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
     NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
     REQUEST_TOO_LARGE(Code.INVALID_ARGUMENT, "etcdserver: request is too large"),
-    /** Too much is committed and not yet applied. Clients take it for RESOURCE_EXHAUSTED, by the text. */
+    /** Apply lags too far behind the commit index. Clients map the text to RESOURCE_EXHAUSTED. */
     TOO_MANY_REQUESTS(Code.UNKNOWN, "etcdserver: too many requests"),
     INVALID_CLIENT_API_VERSION(Code.INVALID_ARGUMENT, "etcdserver: invalid client api version"),
 
     // Leases
 
-    /** Not for keep-alive or time-to-live, which answer with a TTL of 0 or -1. */
+    /** Not used by keep-alive and time-to-live, which respond with a TTL of 0 and -1. */
     LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
     LEASE_EXIST(Code.FAILED_PRECONDITION, "etcdserver: lease already exists"),
     LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
@@ -41,7 +41,7 @@ public enum EtcdError {
 
     MEMBER_EXIST(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
     PEER_URL_EXIST(Code.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists"),
-    /** Clients take it for FAILED_PRECONDITION, by the text. */
+    /** Clients map the text to FAILED_PRECONDITION. */
     MEMBER_NOT_ENOUGH_STARTED(Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
     MEMBER_BAD_URLS(Code.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid"),
     MEMBER_NOT_FOUND(Code.NOT_FOUND, "etcdserver: member not found"),
@@ -64,11 +64,11 @@ public enum EtcdError {
             Code.UNAVAILABLE, "etcdserver: request timed out, waiting for the applied index took too long"),
     STOPPED(Code.UNAVAILABLE, "etcdserver: server stopped"),
     CANCELED(Code.CANCELLED, "etcdserver: request canceled"),
-    /** Known to clients, hardly ever sent: a client's own deadline reaches it as gRPC's error. */
+    /** Rarely sent: a client's own deadline surfaces as gRPC's error. */
     DEADLINE_EXCEEDED(Code.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded"),
     CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
     NOT_CAPABLE(Code.FAILED_PRECONDITION, "etcdserver: not capable"),
-    /** Clients go to another endpoint only if both code and text are these. */
+    /** Clients retry on another endpoint only if both code and text match. */
     NOT_SUPPORTED_FOR_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
     BAD_LEADER_TRANSFEREE(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
     WRONG_DOWNGRADE_VERSION_FORMAT(Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
@@ -96,18 +96,18 @@ public enum EtcdError {
     PERMISSION_NOT_GRANTED(Code.FAILED_PRECONDITION, "etcdserver: permission is not granted to the role"),
     AUTH_NOT_ENABLED(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
     INVALID_AUTH_TOKEN(Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
-    /** The root user and role are kept while auth is enabled; also a permission whose interval is malformed. */
+    /** Removing the root user or role while auth is enabled, or granting a permission with an invalid range. */
     INVALID_AUTH_MGMT(Code.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
     AUTH_OLD_REVISION(Code.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
 
-    // Not in etcd's catalogue: internal errors whose texts reach the client as they are.
+    // Internal errors that etcd passes to the client unchanged.
 
     NO_PASSWORD_USER(Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
     VERIFY_ONLY_KEY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
     PASSWORD_TOO_LONG(Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
     NOT_PRIMARY_LESSOR(Code.UNKNOWN, "not a primary lessor"),
     TIMEOUT_LEADER_TRANSFER(Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
-    /** A downgrade request whose action no release defines. */
+    /** A downgrade request with an unknown action. */
     UNKNOWN_METHOD(Code.UNKNOWN, "etcdserver: unknown method"),
     RAFT_STOPPED(Code.UNKNOWN, "raft: stopped"),
     RAFT_PROPOSAL_DROPPED(Code.UNKNOWN, "raft proposal dropped"),
@@ -119,7 +119,7 @@ public enum EtcdError {
     RANGE_STREAM_SORTED(Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders"),
     RANGE_STREAM_FILTERED(Code.UNIMPLEMENTED, "RangeStream does not support revision filters"),
 
-    // Likewise, but of a server that refuses to start: no client sees these.
+    // Startup errors. Clients never see these.
 
     INVALID_AUTH_SIGNATURE_METHOD(Code.UNKNOWN, "auth: invalid auth signature method"),
     INVALID_AUTH_OPTIONS(Code.UNKNOWN, "auth: invalid auth options"),

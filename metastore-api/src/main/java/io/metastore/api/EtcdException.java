@@ -1,6 +1,6 @@
 package io.metastore.api;
 
-/** An {@link EtcdError} on its way out of a call. It is an answer, not a fault, so it carries no stack trace. */
+/** Carries an {@link EtcdError} to the client. It is an expected response, so it has no stack trace. */
 public final class EtcdException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

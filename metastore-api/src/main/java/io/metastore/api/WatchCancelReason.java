@@ -1,8 +1,8 @@
 package io.metastore.api;
 
 /**
- * What a canceled watch response gives as cancel_reason. Clients compare these texts as a whole, the prefix included. A
- * watch canceled by its client or overtaken by compaction has no reason; the latter says so in compact_revision.
+ * The values of cancel_reason in a watch response. Clients compare the whole text, including the prefix. A watch
+ * canceled by its client or by compaction has no reason; compaction sets compact_revision instead.
  */
 public enum WatchCancelReason {
     /** The start revision was negative. */
@@ -24,7 +24,7 @@ public enum WatchCancelReason {
         return text;
     }
 
-    /** As Go's gRPC prints a status. */
+    /** Formats a status like grpc-go. */
     private static String rpcError(String code, EtcdError error) {
         return "rpc error: code = " + code + " desc = " + error.text();
     }

@@ -1,4 +1,4 @@
-/** The words of etcd's protocol that are not messages: its errors and the reasons for which watches end. */
+/** The errors and watch cancel reasons of the etcd protocol. */
 @NullMarked
 package io.metastore.api;
 

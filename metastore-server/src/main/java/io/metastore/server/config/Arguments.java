@@ -5,10 +5,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A command line in the syntax of Go's flag package: {@code --x=v}, {@code --x v}, {@code -x v}; a boolean is set by naming
- * it and takes a value only behind {@code =}; the last of two wins; what is no flag, or {@code --}, ends the flags.
+ * A command line in the syntax of Go's flag package: {@code --x=v}, {@code --x v} or {@code -x v}. A boolean takes a
+ * value only after {@code =}. The last occurrence of a flag wins. Parsing stops at {@code --} or the first non-flag.
  *
- * <p>Read by hand, not by picocli: tools rely on these rules and on the texts of their errors (Go: flag.FlagSet.parseOne).
+ * <p>Does not use picocli, because tools rely on these rules and their error messages (Go: flag.FlagSet.parseOne).
  */
 public final class Arguments {
     private final Settings settings = new Settings();
@@ -16,7 +16,7 @@ public final class Arguments {
 
     private Arguments() {}
 
-    /** A command line that is no valid one: usage error, exit code 2. */
+    /** An invalid command line. The process exits with code 2. */
     public static final class UsageException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -26,10 +26,10 @@ public final class Arguments {
     }
 
     /**
-     * Reads a command line.
+     * Parses a command line.
      *
-     * @throws UsageException if a flag is unknown, lacks its value, or has one that is not of its kind
-     * @throws ConfigException if something behind the flags is no flag
+     * @throws UsageException if a flag is unknown, or its value is missing or has the wrong type
+     * @throws ConfigException if a positional argument follows the flags
      */
     public static Arguments parse(List<String> line) throws UsageException, ConfigException {
         Arguments arguments = new Arguments();
@@ -52,7 +52,7 @@ public final class Arguments {
         return arguments;
     }
 
-    /** Takes one flag; answers how many arguments behind it belong to it. */
+    /** Parses one flag and returns how many of the following arguments it consumed. */
     private int take(String argument, Optional<String> following) throws UsageException {
         String text = argument.substring(argument.startsWith("--") ? 2 : 1);
         if (text.isEmpty() || text.charAt(0) == '-' || text.charAt(0) == '=') {

@@ -5,13 +5,13 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The audit log.
+ * Audit log settings.
  *
- * @param file where it is written; when it is full it is renamed, with the time in its name
- * @param rotation when a file is full, and how many full ones are kept
+ * @param file the current file; rotation renames it with a timestamp
+ * @param rotation when to rotate, and how many rotated files to keep
  */
 public record AuditConfig(Path file, LogRotation rotation) {
-    /** Empty if there is to be no audit log. */
+    /** Returns empty if the audit log is disabled. */
     static Optional<AuditConfig> from(TypedOptions typed) {
         long maxMegabytes = typed.between(Flag.AUDIT_LOG_MAX_MEGABYTES, 1, 1 << 20);
         int maxFiles = (int) typed.between(Flag.AUDIT_LOG_MAX_FILES, 0, 100_000);

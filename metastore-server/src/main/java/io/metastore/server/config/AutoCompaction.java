@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Which history is erased by itself (etcd: server/etcdserver/api/v3compactor). */
+/** The automatic compaction policy (etcd: server/etcdserver/api/v3compactor). */
 public sealed interface AutoCompaction {
-    /** Never. */
+    /** No automatic compaction. */
     record Off() implements AutoCompaction {}
 
-    /** What is older than this. */
+    /** Compacts history older than {@code retention}. */
     record Periodic(Duration retention) implements AutoCompaction {}
 
-    /** All but this many revisions. */
+    /** Keeps the latest {@code retention} revisions. */
     record Revisions(long retention) implements AutoCompaction {}
 
     static AutoCompaction parse(String mode, String retention, List<String> problems) {

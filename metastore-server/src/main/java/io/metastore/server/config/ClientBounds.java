@@ -1,11 +1,11 @@
 package io.metastore.server.config;
 
 /**
- * What clients may have of a member, where etcd lets them have any amount. Each is {@link Integer#MAX_VALUE} where there is no bound.
+ * Client limits that etcd does not have. {@link Integer#MAX_VALUE} means unlimited.
  *
- * @param connectionsPerAddress open at a time
- * @param leases of the whole cluster; with as many this member grants no other
- * @param wrongPasswords different ones in a row, of one address or for one user, after which logins are slowed down
+ * @param connectionsPerAddress maximum open connections per IP address
+ * @param leases cluster-wide lease count at which this member rejects grants
+ * @param wrongPasswords distinct wrong passwords per address or user before logins are rate-limited
  */
 public record ClientBounds(int connectionsPerAddress, int leases, int wrongPasswords) {
     static ClientBounds from(TypedOptions typed) {

@@ -2,7 +2,7 @@ package io.metastore.server.config;
 
 import java.util.List;
 
-/** What the operator set does not make a configuration; says everything that is wrong with it at once. */
+/** An invalid configuration. The message lists every problem found. */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -19,14 +19,14 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * Reads a configuration file: YAML, of which JSON is a part, with etcd's keys (etcd: server/embed/config.go, configYAML).
+ * Reads a YAML or JSON configuration file with etcd's keys (etcd: server/embed/config.go, configYAML).
  *
- * <p>Keys are the names of flags, except for what etcd keeps in blocks: {@code client-transport-security},
- * {@code peer-transport-security}, {@code socket-options}, {@code discovery-config}. Values are strict, as in etcd: a number
- * where a text is expected is an error. Durations are whole nanoseconds; texts such as {@code 10m} are understood as well.
+ * <p>Keys are flag names, except inside the blocks {@code client-transport-security}, {@code peer-transport-security},
+ * {@code socket-options} and {@code discovery-config}. Types are strict, as in etcd: a number in place of a string is
+ * an error. Durations are integer nanoseconds or strings such as {@code 10m}.
  *
- * <p>A key that nobody knows is ignored with a warning (etcd ignores it without one: its own sample file has such keys). One
- * inside a security block, and a security flag outside of its block, is refused: to ignore it would leave a door open.
+ * <p>An unknown key only logs a warning, because etcd ignores it and its own sample file has such keys. An unknown key
+ * in a security block, or a security flag outside its block, is rejected: ignoring it would weaken security.
  */
 final class ConfigFile {
     private static final int MAX_BYTES = 1 << 20;
@@ -66,7 +66,7 @@ final class ConfigFile {
             "allowed-cn", Flag.CLIENT_CERT_ALLOWED_CN,
             "allowed-hostname", Flag.CLIENT_CERT_ALLOWED_HOSTNAME);
 
-    /** In etcd it is about ports for metrics. Certificates of clients count from any address here, on all ports. */
+    /** In etcd this applies to metrics ports. MetaStore never checks a client's address against its certificate. */
     private static final String ALWAYS_SKIPPED = "client-transport-security.skip-client-san-verification";
 
     private static final Map<String, Flag> PEER_SECURITY = Map.of(
@@ -98,7 +98,7 @@ final class ConfigFile {
     private ConfigFile() {}
 
     /**
-     * @throws ConfigException if the file cannot be read, is no YAML, or holds values that are not of their key's kind
+     * @throws ConfigException if the file is unreadable, is not YAML, or has a value of the wrong type
      */
     static Settings read(Path file) throws ConfigException {
         ConfigFile reader = new ConfigFile();
@@ -114,9 +114,9 @@ final class ConfigFile {
     private static @Nullable Object load(Path file) throws ConfigException {
         try {
             if (Files.size(file) > MAX_BYTES) {
-                throw new ConfigException("%s: a configuration file has at most %d bytes".formatted(file, MAX_BYTES));
+                throw new ConfigException(String.format(Locale.ROOT, "%s: configuration file exceeds %d bytes", file, MAX_BYTES));
             }
-            // Of two equal keys the later one counts, as in etcd.
+            // The last duplicate key wins, as in etcd.
             LoadSettings syntax = LoadSettings.builder()
                     .setLabel(file.toString())
                     .setAllowDuplicateKeys(true)
@@ -127,7 +127,7 @@ final class ConfigFile {
         } catch (IOException unreadable) {
             throw new ConfigException("open %s: %s".formatted(file, unreadable.getMessage()));
         } catch (YamlEngineException noYaml) {
-            throw new ConfigException("%s is no YAML: %s".formatted(file, noYaml.getMessage()));
+            throw new ConfigException("%s is not valid YAML: %s".formatted(file, noYaml.getMessage()));
         }
     }
 
@@ -136,13 +136,13 @@ final class ConfigFile {
             return;
         }
         if (!(document instanceof Map<?, ?> keys)) {
-            problems.add("expected keys and values, found " + nameOf(document));
+            problems.add("expected a mapping, found " + nameOf(document));
             return;
         }
         keys.forEach((key, value) -> takeKey(nameIn(key), value));
     }
 
-    /** In any case, as in etcd. */
+    /** Keys are case-insensitive, as in etcd. */
     private static String nameIn(@Nullable Object key) {
         return String.valueOf(key).toLowerCase(Locale.ROOT);
     }
@@ -154,17 +154,17 @@ final class ConfigFile {
             case "socket-options" -> takeBlock(key, value, SOCKET_OPTIONS, false);
             case "discovery-config" -> takeBlock(key, value, DISCOVERY, true);
             case "proxy" -> {
-                // The v2 proxy is gone; what says so itself is fine (YAML 1.1 reads off as false).
+                // The v2 proxy was removed, so only "off" is accepted (YAML 1.1 reads it as false).
                 if (value != null && !Set.of("off", "false").contains(value.toString())) {
-                    problems.add("proxy: the v2 proxy is not served");
+                    problems.add("proxy: the v2 proxy is not supported");
                 }
             }
             case "discovery" -> {
                 if (value != null && !value.equals("")) {
-                    problems.add("discovery: no discovery service is asked");
+                    problems.add("discovery: the discovery service is not supported");
                 }
             }
-            // No key of a file in etcd 3.7, which ignores it; files of older releases carry 'proxy'.
+            // etcd 3.7 ignores this key. Files from older releases set it to 'proxy'.
             case "discovery-fallback" -> {}
             default -> takeFlag(key, value);
         }
@@ -173,7 +173,7 @@ final class ConfigFile {
     private void takeFlag(String key, @Nullable Object value) {
         Optional<Flag> flag = Flag.named(key);
         if (flag.isPresent() && ONLY_IN_BLOCKS.contains(flag.get())) {
-            problems.add("%s belongs into the block %s-transport-security"
+            problems.add("%s must be set in the %s-transport-security block"
                     .formatted(key, key.startsWith("peer-") ? "peer" : "client"));
             return;
         }
@@ -188,12 +188,12 @@ final class ConfigFile {
                 .ifPresent(text -> settings.set(key, text));
     }
 
-    /** Templates write what they have no value for as an empty text. */
+    /** Templates render an unset value as an empty string. */
     private static boolean isUnsetByEmptiness(String key, FlagKind kind) {
         return kind == FlagKind.URLS || kind == FlagKind.LIST || key.equals(Flag.INITIAL_CLUSTER_STATE.flagName());
     }
 
-    /** etcd takes these as lists and all other lists as texts with commas. */
+    /** etcd reads these keys as YAML lists, and all other lists as comma-separated strings. */
     static boolean listed(String key) {
         return key.equals("log-outputs") || key.equals("cipher-suites");
     }
@@ -203,7 +203,7 @@ final class ConfigFile {
             return;
         }
         if (!(value instanceof Map<?, ?> entries)) {
-            problems.add("%s: expected keys and values, found %s".formatted(block, nameOf(value)));
+            problems.add("%s: expected a mapping, found %s".formatted(block, nameOf(value)));
             return;
         }
         entries.forEach((name, setting) -> {
@@ -215,7 +215,7 @@ final class ConfigFile {
             } else if (!strict) {
                 settings.warn("unrecognized key in the configuration file: " + key);
             } else if (!isSoAnyway(key, setting)) {
-                problems.add("%s: no such setting here; known are %s"
+                problems.add("%s: unknown key; valid keys are %s"
                         .formatted(key, keys.keySet().stream().sorted().collect(Collectors.joining(", "))));
             }
         });
@@ -228,7 +228,7 @@ final class ConfigFile {
                 || (setting.equals(true) && key.equals(ALWAYS_SKIPPED));
     }
 
-    /** The value as a flag would have it; empty if it is left out or wrong. */
+    /** Converts a YAML value to flag syntax. Returns empty if it is absent or invalid. */
     private Optional<String> asText(String key, FlagKind kind, @Nullable Object value, boolean list) {
         if (value == null) {
             return Optional.empty();
@@ -239,10 +239,10 @@ final class ConfigFile {
         Optional<String> text =
                 switch (kind) {
                     case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK ->
-                        value instanceof String given ? Optional.of(given) : mismatch(key, "a text (in quotes)", value);
+                        value instanceof String given ? Optional.of(given) : mismatch(key, "a quoted string", value);
                     case BOOL -> boolAsText(key, value);
                     case INT, UINT ->
-                        wholeNumber(value).map(BigInteger::toString).or(() -> mismatch(key, "a whole number", value));
+                        wholeNumber(value).map(BigInteger::toString).or(() -> mismatch(key, "an integer", value));
                     case DURATION -> durationAsText(key, value);
                 };
         Optional<String> problem = text.filter(given -> !given.isEmpty()).flatMap(kind::problemWith);
@@ -267,7 +267,7 @@ final class ConfigFile {
         if (nanos.isPresent()) {
             return Optional.of(nanos.get() + "ns");
         }
-        return value instanceof String text ? Optional.of(text) : mismatch(key, "whole nanoseconds", value);
+        return value instanceof String text ? Optional.of(text) : mismatch(key, "a duration or integer nanoseconds", value);
     }
 
     private Optional<String> listAsText(String key, Object value) {
@@ -282,7 +282,7 @@ final class ConfigFile {
         return Optional.empty();
     }
 
-    /** Also written as 8.589934592e+09, which is how templates write large ones. */
+    /** Accepts 8.589934592e+09 too, which is how templates render large integers. */
     private static Optional<BigInteger> wholeNumber(Object value) {
         try {
             return value instanceof Number
@@ -295,11 +295,11 @@ final class ConfigFile {
 
     private static String nameOf(Object value) {
         if (value instanceof Map) {
-            return "keys and values";
+            return "a mapping";
         }
         if (value instanceof List) {
             return "a list";
         }
-        return value instanceof String ? "the text '%s'".formatted(value) : value.toString();
+        return value instanceof String ? "the string '%s'".formatted(value) : value.toString();
     }
 }

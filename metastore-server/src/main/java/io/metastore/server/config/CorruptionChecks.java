@@ -3,11 +3,11 @@ package io.metastore.server.config;
 import java.time.Duration;
 
 /**
- * When members are compared with each other (etcd: server/etcdserver/corrupt.go).
+ * When members compare their hashes (etcd: server/etcdserver/corrupt.go).
  *
- * @param atStart before this member votes and serves
- * @param statesEvery time between comparisons of states by the leader; zero for never
- * @param compactionsEvery time between comparisons of compacted history by the leader; zero for never
+ * @param atStart whether to check before this member votes and serves
+ * @param statesEvery interval of the leader's full hash check; zero disables it
+ * @param compactionsEvery interval of the leader's compaction hash check; zero disables it
  */
 public record CorruptionChecks(boolean atStart, Duration statesEvery, Duration compactionsEvery) {
 

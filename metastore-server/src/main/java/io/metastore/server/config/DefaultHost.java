@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The address from which this machine calls others. It is advertised by who listens on all addresses and does not say where it
- * is reached (etcd: server/embed/config.go, UpdateDefaultClusterFromName).
+ * The source address of the default route. A member advertises it when it listens on 0.0.0.0 and has no explicit
+ * advertise URL (etcd: server/embed/config.go, UpdateDefaultClusterFromName).
  */
 final class DefaultHost {
     private static final String ALL_ADDRESSES = "0.0.0.0";
-    /** For documentation (RFC 5737, RFC 3849), so that the way to it is the way to anywhere. */
+    /** Addresses reserved for documentation (RFC 5737, RFC 3849), so they match only the default route. */
     private static final List<String> ELSEWHERE = List.of("198.51.100.1", "2001:db8::1");
 
     private DefaultHost() {}
 
-    /** The advertised URLs: changed if they are the default, and the first that is listened on is all addresses. */
+    /** Substitutes the default host if the advertised URLs are the default and the first listen URL is 0.0.0.0. */
     static List<URI> advertised(Flag flag, List<URI> advertised, List<URI> listened) {
         Optional<HostPort> first = listened.stream().findFirst().flatMap(HostPort::of);
         boolean told = !advertised.equals(List.of(URI.create(flag.defaultValue())));
@@ -34,7 +34,7 @@ final class DefaultHost {
                 .orElse(advertised);
     }
 
-    /** Empty where there is no way to others. Connecting a socket for datagrams finds the way, and sends nothing. */
+    /** Returns empty without a default route. Connecting a UDP socket selects the route and sends nothing. */
     static Optional<String> address() {
         for (String other : ELSEWHERE) {
             try (DatagramSocket socket = new DatagramSocket()) {
@@ -45,7 +45,7 @@ final class DefaultHost {
                     return Optional.of(own instanceof Inet6Address ? "[" + text.replaceAll("%.*", "") + "]" : text);
                 }
             } catch (IOException | UncheckedIOException noWay) {
-                // not by this family of addresses
+                // No route for this address family.
             }
         }
         return Optional.empty();

@@ -1,10 +1,10 @@
 package io.metastore.server.config;
 
 /**
- * Where DNS names the members of a cluster, so that no flag has to.
+ * Settings for discovering the initial members from DNS SRV records.
  *
- * @param domain empty if it does not
- * @param serviceName tells clusters of one domain apart; empty where there is one
+ * @param domain empty if DNS discovery is disabled
+ * @param serviceName distinguishes clusters in one domain; may be empty
  */
 public record DiscoverySrv(String domain, String serviceName) {
 

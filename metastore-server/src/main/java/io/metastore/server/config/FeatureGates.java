@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Features that are switched by name (etcd: server/features, pkg/featuregate). */
+/** The parsed value of {@code --feature-gates} (etcd: server/features, pkg/featuregate). */
 public final class FeatureGates {
     private static final String ALL_ALPHA = "AllAlpha";
     private static final String ALL_BETA = "AllBeta";
@@ -17,18 +17,18 @@ public final class FeatureGates {
     /** A gate of etcd 3.7. */
     public enum Gate {
         COMPACT_HASH_CHECK("CompactHashCheck", false, FlagEffect.SERVED),
-        FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", true, FlagEffect.none("keep-alives are always answered at once")),
+        FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", true, FlagEffect.none("keep-alives never wait for the applied index")),
         INITIAL_CORRUPT_CHECK("InitialCorruptCheck", false, FlagEffect.SERVED),
         LEASE_CHECKPOINT("LeaseCheckpoint", false, FlagEffect.SERVED),
         LEASE_CHECKPOINT_PERSIST(
-                "LeaseCheckpointPersist", false, FlagEffect.none("checkpoints are always part of the state")),
-        PRIORITY_REQUEST("PriorityRequest", false, FlagEffect.none("all requests are of one priority")),
+                "LeaseCheckpointPersist", false, FlagEffect.none("lease checkpoints are always persisted")),
+        PRIORITY_REQUEST("PriorityRequest", false, FlagEffect.none("all requests have the same priority")),
         SET_MEMBER_LOCAL_ADDR(
                 "SetMemberLocalAddr",
                 false,
-                FlagEffect.none("the system chooses the address from which a member calls")),
+                FlagEffect.none("the operating system chooses the source address")),
         STOP_GRPC_SERVICE_ON_DEFRAG(
-                "StopGRPCServiceOnDefrag", false, FlagEffect.none("a defragmentation does not stop anything")),
+                "StopGRPCServiceOnDefrag", false, FlagEffect.none("defragmentation does not block requests")),
         TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", true, FlagEffect.NO_BBOLT);
 
         private final String gateName;
@@ -53,14 +53,14 @@ public final class FeatureGates {
             return effect;
         }
 
-        /** In etcd 3.7 what is on by default is beta, all else alpha. */
+        /** In etcd 3.7 the gates that are enabled by default are beta and the rest are alpha. */
         private boolean beta() {
             return byDefault;
         }
     }
 
     /**
-     * A gate, or a group of them, as it is switched.
+     * The configured state of a gate or a group of gates.
      *
      * @param stage ALPHA or BETA
      */
@@ -74,7 +74,7 @@ public final class FeatureGates {
         this.switched = switched;
     }
 
-    /** What is wrong with the text, in etcd's words; empty if nothing is. */
+    /** Returns etcd's error message for an invalid value, or empty. */
     static Optional<String> problemWith(String text) {
         try {
             parse(text);
@@ -84,7 +84,7 @@ public final class FeatureGates {
         }
     }
 
-    /** Reads {@code Name=true,...}; a gate that is named itself has what is said of it, whatever its group has. */
+    /** Parses {@code Name=true,...}. A gate's own setting overrides that of its group. */
     static FeatureGates parse(String text) {
         Map<String, Boolean> named = new LinkedHashMap<>();
         for (String part : text.split(",", -1)) {
@@ -132,7 +132,7 @@ public final class FeatureGates {
         throw new IllegalArgumentException("unrecognized feature gate: " + name);
     }
 
-    /** All gates and groups of etcd 3.7, those without effect too. */
+    /** Returns all gates and groups of etcd 3.7, including those that have no effect. */
     List<State> states() {
         List<State> states = new ArrayList<>();
         states.add(new State(ALL_ALPHA, ALPHA, groups.getOrDefault(ALL_ALPHA, false)));

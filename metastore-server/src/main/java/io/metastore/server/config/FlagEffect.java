@@ -3,27 +3,27 @@ package io.metastore.server.config;
 import com.google.errorprone.annotations.Immutable;
 
 /**
- * What setting a flag to something other than its default does here.
+ * The effect of setting a flag to a non-default value.
  *
- * @param why for the operator; empty where the flag does what its description says
+ * @param why the reason shown to the operator; empty for a supported flag
  */
 @Immutable
 public record FlagEffect(Kind kind, String why) {
-    /** Whether a flag that is set counts. */
+    /** Whether a flag is supported, ignored or rejected. */
     public enum Kind {
         SERVED,
-        /** Accepted with a warning: what it tunes does not exist here, and nothing is weaker without it. */
+        /** Ignored with a warning: the feature does not exist, and ignoring the flag is safe. */
         NONE,
-        /** The member does not start: to ignore it would be less than the operator asked for, and he would not know. */
+        /** Startup fails, because ignoring the flag would silently drop behaviour that the operator requested. */
         REFUSED
     }
 
     static final FlagEffect SERVED = new FlagEffect(Kind.SERVED, "");
 
-    static final FlagEffect NO_BBOLT = none("the state is not kept in bbolt");
+    static final FlagEffect NO_BBOLT = none("the storage engine is not bbolt");
     static final FlagEffect NO_DISCOVERY =
-            refused("no discovery service is asked; name the members in --initial-cluster or DNS (--discovery-srv)");
-    static final FlagEffect NO_TRACES = none("no traces are written");
+            refused("the discovery service is not supported; use --initial-cluster or --discovery-srv");
+    static final FlagEffect NO_TRACES = none("tracing is not supported");
 
     static FlagEffect none(String why) {
         return new FlagEffect(Kind.NONE, why);

@@ -1,8 +1,8 @@
 package io.metastore.server.config;
 
-/** The headings under which {@code --help} lists flags; etcd's, and one of our own. */
+/** The sections of {@code --help}: etcd's, and one for MetaStore's own flags. */
 public enum FlagGroup {
-    /** Named in the usage lines above the list. */
+    /** Flags shown in the usage summary instead of a section. */
     START(""),
     MEMBER("Member"),
     CLUSTERING("Clustering"),

@@ -7,18 +7,18 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What text a flag takes, and what is said about other text (Go: package flag; etcd: pkg/flags). */
+/** The value type of a flag, with Go's syntax and error messages (Go: package flag; etcd: pkg/flags). */
 public enum FlagKind {
     TEXT,
     /** A comma separated list. */
     LIST,
     /** A comma separated list of URLs. */
     URLS,
-    /** {@code true}, or named without a value. */
+    /** A boolean. The flag without a value means {@code true}. */
     BOOL,
-    /** A whole number of 63 bits and a sign. */
+    /** A signed 64-bit integer. */
     INT,
-    /** A whole number from 0 to 2^64-1. */
+    /** An unsigned 64-bit integer. */
     UINT,
     /** Such as {@code 300ms} or {@code 1h30m}. */
     DURATION,
@@ -36,7 +36,7 @@ public enum FlagKind {
             + "|0[bB](?<binary>(?:_?[01])+)|0[oO]?(?<octal>(?:_?[0-7])+)|(?<decimal>0|[1-9](?:_?[0-9])*))");
     private static final Map<String, Integer> BASES = Map.of("hex", 16, "binary", 2, "octal", 8, "decimal", 10);
 
-    /** What is wrong with the text; empty if nothing is. */
+    /** Returns the error message for an invalid value, or empty. */
     Optional<String> problemWith(String text) {
         return switch (this) {
             case TEXT, LIST -> Optional.empty();
@@ -55,7 +55,7 @@ public enum FlagKind {
         };
     }
 
-    /** The text without what only Go reads: numbers are decimal, and there is no plus sign. */
+    /** Normalizes Go-specific syntax: converts numbers to decimal and drops a leading plus sign. */
     String plain(String text) {
         return switch (this) {
             case INT, UINT -> numberIn(text).map(BigInteger::toString).orElse(text);
@@ -64,7 +64,7 @@ public enum FlagKind {
         };
     }
 
-    /** Also 0x1f, 0b11, 017 and 8_000_000 (Go: strconv.ParseInt with base 0). */
+    /** Accepts 0x1f, 0b11, 017 and 8_000_000 too (Go: strconv.ParseInt with base 0). */
     private static Optional<BigInteger> numberIn(String text) {
         Matcher number = NUMBER.matcher(text);
         if (text.length() > MAX_DIGITS || !number.matches()) {
@@ -80,7 +80,7 @@ public enum FlagKind {
         return Optional.empty();
     }
 
-    /** What Go reads as a boolean (Go: strconv.ParseBool). */
+    /** Parses a boolean (Go: strconv.ParseBool). */
     static Optional<Boolean> asBool(String text) {
         return switch (text) {
             case "true", "t", "T", "TRUE", "True", "1" -> Optional.of(true);

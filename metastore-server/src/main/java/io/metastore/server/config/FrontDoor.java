@@ -11,11 +11,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The URLs on which clients are served, and the TLS configuration of them (etcd: server/embed/etcd.go,
- * configureClientListeners).
+ * The client listeners and their TLS configuration (etcd: server/embed/etcd.go, configureClientListeners).
  *
- * @param httpUrls for HTTP alone; if there are any, the client URLs serve gRPC alone
- * @param metricsUrls for metrics and health checks alone
+ * @param httpUrls HTTP-only URLs; if any are set, the client URLs serve gRPC only
+ * @param metricsUrls URLs that serve only metrics and health checks
  */
 public record FrontDoor(List<URI> clientUrls, List<URI> httpUrls, List<URI> metricsUrls, TlsConfig tls) {
 
@@ -58,7 +57,7 @@ public record FrontDoor(List<URI> clientUrls, List<URI> httpUrls, List<URI> metr
         return new FrontDoor(clientUrls, http, metrics, tls);
     }
 
-    /** The sockets; URLs of both schemes with the same address share one. */
+    /** Returns the sockets to bind. An http and an https URL with the same address share one. */
     public List<Listener> listeners() {
         List<Listener> listeners = new ArrayList<>();
         listeners.addAll(Listener.sockets(clientUrls, httpUrls.isEmpty() ? Traffic.GRPC_AND_HTTP : Traffic.GRPC));

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads durations as etcd's flags write them: {@code 300ms}, {@code 1.5h}, {@code 2h45m}. */
+/** Parses Go durations such as {@code 300ms}, {@code 1.5h} and {@code 2h45m}. */
 public final class GoDuration {
     private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d*)?|\\.\\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)");
     private static final Map<String, Long> NANOS = Map.of(
@@ -22,7 +22,7 @@ public final class GoDuration {
 
     private GoDuration() {}
 
-    /** Empty if the text is no duration, is negative, or does not fit 63 bits of nanoseconds. */
+    /** Returns empty if the duration is malformed, negative, or overflows 63 bits of nanoseconds. */
     public static Optional<Duration> parse(String text) {
         if (text.equals("0")) {
             return Optional.of(Duration.ZERO);

@@ -6,14 +6,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a URL leads to. {@link URI#getHost} knows no host whose name has an underscore, or whose last part begins with a digit;
- * containers have such names, and etcd takes them.
+ * The host and port of a URL. {@link URI#getHost} rejects names that contain an underscore or whose last label starts
+ * with a digit, but containers use such names and etcd accepts them.
  */
 public record HostPort(String host, int port) {
     private static final Pattern FORM = Pattern.compile("(\\[[^\\[\\]]+]|[^:\\[\\]]+):(\\d{1,5})");
     private static final int MAX_PORT = 65_535;
 
-    /** Empty if the URL lacks either. */
+    /** Returns empty if the URL has no host or no valid port. */
     public static Optional<HostPort> of(URI url) {
         String authority = url.getRawAuthority() == null ? "" : url.getRawAuthority();
         Matcher parts = FORM.matcher(authority.substring(authority.lastIndexOf('@') + 1));

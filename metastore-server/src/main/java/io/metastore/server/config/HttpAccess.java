@@ -3,11 +3,11 @@ package io.metastore.server.config;
 import java.util.Set;
 
 /**
- * Who may use the HTTP side of the client port.
+ * Access control for HTTP requests on client ports.
  *
- * @param corsOrigins that may call from a browser; empty or with an asterisk: all
- * @param hostWhitelist names by which the server may be addressed without TLS; likewise
- * @param gateway whether the JSON gateway is served
+ * @param corsOrigins allowed CORS origins; empty or an asterisk allows all
+ * @param hostWhitelist allowed Host headers without TLS; empty or an asterisk allows all
+ * @param gateway whether the JSON gateway is enabled
  */
 public record HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway) {
     public HttpAccess {

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The members a new cluster is founded with, by name (etcd: {@code --initial-cluster}); a name may repeat. */
+/** The initial members by name ({@code --initial-cluster}). A name may have several URLs. */
 public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token) {
 
     public InitialCluster {
@@ -19,7 +19,7 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
         peerUrlsByName = copy;
     }
 
-    /** Reads {@code name=url,...}. */
+    /** Parses {@code name=url,...}. */
     public static InitialCluster of(String list, String token) throws ConfigException {
         List<String> problems = new ArrayList<>();
         InitialCluster cluster = parse(list, token, problems);
@@ -29,7 +29,7 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
         return cluster;
     }
 
-    /** Reads a member's own peer URLs, as they are advertised. */
+    /** Parses a member's advertised peer URLs. */
     public static List<URI> peerUrls(String list) throws ConfigException {
         List<String> problems = new ArrayList<>();
         List<URI> urls = Urls.sorted(Urls.parse("initial-advertise-peer-urls", list, problems));
@@ -40,9 +40,9 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
     }
 
     /**
-     * The peer URLs of the member of that name (etcd: server/config/config.go, VerifyJoinExisting).
+     * Returns the named member's peer URLs (etcd: server/config/config.go, VerifyJoinExisting).
      *
-     * @throws ConfigException if there is none, or two are at the same URL
+     * @throws ConfigException if there is no such member, or a URL occurs twice
      */
     public List<URI> requireMember(String name) throws ConfigException {
         List<URI> urls = peerUrlsByName.get(name);
@@ -58,9 +58,10 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
     }
 
     /**
-     * The same for a founder, which has to be where it says it is (etcd: VerifyBootstrap).
+     * Like {@link #requireMember}, for an initial member: its URLs must match those it advertises (etcd:
+     * VerifyBootstrap).
      *
-     * @throws ConfigException if it is not, and as {@link #requireMember}
+     * @throws ConfigException if they differ, or {@link #requireMember} fails
      */
     public List<URI> requireFounder(String name, List<URI> advertised) throws ConfigException {
         List<URI> urls = requireMember(name);
@@ -80,12 +81,12 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
                 .formatted(texts(missing), this));
     }
 
-    /** As flags have them. */
+    /** Formats URLs in flag syntax. */
     static String texts(List<URI> urls) {
         return urls.stream().map(URI::toString).collect(Collectors.joining(","));
     }
 
-    /** As the flag has it. */
+    /** Returns the value in {@code --initial-cluster} syntax. */
     @Override
     public String toString() {
         return peerUrlsByName.entrySet().stream()
@@ -98,7 +99,7 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
         Map<String, List<URI>> members = new LinkedHashMap<>();
         for (String entry : list.split(",", -1)) {
             if (entry.isEmpty()) {
-                continue; // as in etcd: templates write a comma behind each member
+                continue; // As in etcd: templates emit a trailing comma.
             }
             int equals = entry.indexOf('=');
             if (equals <= 0) {

@@ -3,16 +3,16 @@ package io.metastore.server.config;
 import java.time.Duration;
 
 /**
- * Pings on client connections.
+ * Keepalive settings for client connections.
  *
- * @param minTime the least time between a client's pings
- * @param interval after which a quiet connection is pinged; zero is never
- * @param timeout after which one that does not answer is closed; zero is never
+ * @param minTime minimum interval between a client's pings
+ * @param interval idle time before the server pings; zero disables pings
+ * @param timeout time to wait for a ping response before closing; zero waits forever
  */
 public record KeepAlive(Duration minTime, Duration interval, Duration timeout) {
-    /** etcd waits two hours, so that what a dead client had, its watches above all, stays until the system finds out. */
+    /** Shorter than etcd's two hours, so that a dead client's watches are released promptly. */
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(30);
-    /** grpc-go pings no more often (google.golang.org/grpc, internal.KeepaliveMinServerPingTime). */
+    /** grpc-go's minimum (google.golang.org/grpc, internal.KeepaliveMinServerPingTime). */
     private static final Duration LEAST_INTERVAL = Duration.ofSeconds(1);
 
     static KeepAlive from(TypedOptions typed) {

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A socket to listen on, for clients or for other members.
+ * A listening socket for clients or peers.
  *
- * @param address of a port, 0 for any free one, or of a Unix domain socket
- * @param plain whether connections without TLS are served
- * @param tls whether connections with TLS are served; both are told apart by their first byte
+ * @param address a TCP address (port 0 picks a free port) or a Unix domain socket
+ * @param plain whether plaintext connections are accepted
+ * @param tls whether TLS connections are accepted; the first byte distinguishes the two
  */
 public record Listener(SocketAddress address, boolean plain, boolean tls, Traffic traffic) {
-    /** What a socket serves. */
+    /** The protocols that a socket serves. */
     public enum Traffic {
         GRPC_AND_HTTP,
         GRPC,
@@ -31,7 +31,7 @@ public record Listener(SocketAddress address, boolean plain, boolean tls, Traffi
         }
     }
 
-    /** Those of the URLs; URLs of both schemes with the same address share one. */
+    /** Returns the sockets for the URLs. An http and an https URL with the same address share one. */
     static List<Listener> sockets(List<URI> urls, Traffic traffic) {
         Map<SocketAddress, Listener> byAddress = new LinkedHashMap<>();
         for (URI url : urls) {

@@ -6,15 +6,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How the process logs (etcd: server/embed/config_logging.go). For the process alone: a member inside another program logs
- * through SLF4J, and what becomes of that is the program's.
+ * Logging settings of the standalone process (etcd: server/embed/config_logging.go). An embedded member ignores them
+ * and logs through the host's SLF4J backend.
  *
- * @param level the least level that is written: debug, info, warn, error, panic or fatal
- * @param outputs {@code stderr}, {@code stdout} or paths of files
- * @param rotation for the one file among them; empty if it only grows
+ * @param level minimum level: debug, info, warn, error, panic or fatal
+ * @param outputs {@code stderr}, {@code stdout} or file paths
+ * @param rotation applies to the single file output; empty disables rotation
  */
 public record LogConfig(String level, Format format, List<String> outputs, Optional<LogRotation> rotation) {
-    /** What a line looks like. */
+    /** The log line format. */
     public enum Format {
         JSON,
         CONSOLE
@@ -50,7 +50,7 @@ public record LogConfig(String level, Format format, List<String> outputs, Optio
         return new LogConfig(level, format(options.get(Flag.LOG_FORMAT), problems), outputs, rotation);
     }
 
-    /** In any case, as zap has it; it has one more, which in a server that is not being developed is an error. */
+    /** Case-insensitive, as in zap. zap's dpanic level acts as error in production. */
     private static String levelNamed(String name) {
         String level = name.toLowerCase(Locale.ROOT);
         return switch (level) {
@@ -83,14 +83,14 @@ public record LogConfig(String level, Format format, List<String> outputs, Optio
         if (named.isEmpty()) {
             return List.of("stderr");
         }
-        // What a service writes to its standard error goes to the journal anyway.
+        // systemd forwards a service's stderr to the journal.
         return named.stream()
                 .map(name -> name.equals(DEFAULT) || name.equals(JOURNAL) ? "stderr" : name)
                 .distinct()
                 .toList();
     }
 
-    /** Is this output a file? */
+    /** Returns whether the output is a file path. */
     public static boolean isFile(String output) {
         return !output.equals("stderr") && !output.equals("stdout");
     }

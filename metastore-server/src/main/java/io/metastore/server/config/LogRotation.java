@@ -9,13 +9,13 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * When a log file is full, and what becomes of it then (etcd: gopkg.in/natefinch/lumberjack.v2).
+ * Log rotation settings (etcd: gopkg.in/natefinch/lumberjack.v2).
  *
- * @param maxBytes size at which a new file begins, above 0
- * @param maxAgeDays full files older than this are deleted; 0 is never
- * @param maxBackups so many full files are kept; 0 is all
- * @param localTime whether full files are named by local time, not UTC
- * @param compress whether full files are compressed
+ * @param maxBytes size at which the file is rotated; positive
+ * @param maxAgeDays age at which rotated files are deleted; 0 keeps them
+ * @param maxBackups number of rotated files to keep; 0 keeps all
+ * @param localTime whether file names use local time instead of UTC
+ * @param compress whether rotated files are compressed
  */
 public record LogRotation(long maxBytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {
     private static final long DEFAULT_MEGABYTES = 100;

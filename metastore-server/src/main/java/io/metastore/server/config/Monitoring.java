@@ -3,10 +3,10 @@ package io.metastore.server.config;
 import java.util.List;
 
 /**
- * What is shown of a member beside what it does.
+ * Metrics settings.
  *
- * @param extensiveMetrics whether calls are timed too (etcd: --metrics=extensive; any other value means basic)
- * @param features as they are switched
+ * @param extensiveMetrics whether to record RPC latency (--metrics=extensive; any other value means basic)
+ * @param features the feature gate states to export
  */
 public record Monitoring(boolean extensiveMetrics, List<FeatureGates.State> features) {
     public Monitoring {

@@ -6,14 +6,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Names that flags had in earlier releases of etcd, still found in deployed manifests and configuration files.
+ * Flag names from earlier etcd releases that are still common in deployed manifests and configuration files.
  *
- * <p>etcd 3.7 itself refuses most of them; whoever moves here from etcd 3.4 to 3.6 need not rewrite his manifests first.
+ * <p>etcd 3.7 rejects most of them. Accepting them lets users of etcd 3.4 to 3.6 migrate with unchanged manifests.
  */
 final class OldSpellings {
     private static final String EXPERIMENTAL = "experimental-";
 
-    /** {@code --experimental-<key>} switched what is a feature gate today. */
+    /** {@code --experimental-<key>} flags that became feature gates. */
     private static final Map<String, FeatureGates.Gate> GATES = Map.of(
             "initial-corrupt-check", FeatureGates.Gate.INITIAL_CORRUPT_CHECK,
             "compact-hash-check-enabled", FeatureGates.Gate.COMPACT_HASH_CHECK,
@@ -22,7 +22,7 @@ final class OldSpellings {
             "stop-grpc-service-on-defrag", FeatureGates.Gate.STOP_GRPC_SERVICE_ON_DEFRAG,
             "txn-mode-write-with-shared-buffer", FeatureGates.Gate.TXN_MODE_WRITE_WITH_SHARED_BUFFER);
 
-    /** {@code --experimental-<name>} of etcd 3.4 to 3.6 for {@code --<name>}. */
+    /** {@code --experimental-<name>} flags of etcd 3.4 to 3.6 that became {@code --<name>}. */
     private static final Set<String> RENAMED = Set.of(
             "corrupt-check-time",
             "compact-hash-check-time",
@@ -61,7 +61,7 @@ final class OldSpellings {
             "test.coverprofile",
             "test.outputdir");
 
-    /** Of parts of etcd that are gone: the v2 API and proxy, discovery by v2. What they tuned does not exist. */
+    /** Flags of removed etcd features, such as the v2 API, proxy and discovery. */
     private static final Map<String, FlagKind> GONE = Map.ofEntries(
             Map.entry("enable-v2", FlagKind.BOOL),
             Map.entry("experimental-enable-v2v3", FlagKind.TEXT),
@@ -76,15 +76,15 @@ final class OldSpellings {
 
     private OldSpellings() {}
 
-    /** What an old name stands for. */
+    /** The current equivalent of a deprecated name. */
     sealed interface Meaning {
-        /** A flag by another name. */
+        /** A renamed flag. */
         record Renamed(Flag flag) implements Meaning {}
 
         /** A feature gate. */
         record Gated(FeatureGates.Gate gate) implements Meaning {}
 
-        /** Nothing any more; takes values of this kind. */
+        /** A removed flag. Its value must still have this type. */
         record Ignored(FlagKind kind) implements Meaning {}
     }
 

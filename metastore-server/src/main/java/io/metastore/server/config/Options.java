@@ -13,20 +13,20 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What the operator set: by command line and {@code ETCD_*} environment, or by a configuration file alone.
+ * The raw settings, from the command line and {@code ETCD_*} variables or from a configuration file.
  *
- * <p>As in etcd a file excludes everything else, a flag and its environment variable together are an error, and an unknown
- * {@code ETCD_*} variable is only a warning (etcd: server/etcdmain/config.go, pkg/flags).
+ * <p>As in etcd, a file overrides all other sources, setting both a flag and its variable is an error, and an unknown
+ * {@code ETCD_*} variable only logs a warning (etcd: server/etcdmain/config.go, pkg/flags).
  */
 public final class Options {
-    /** Read by etcd's tooling, or elsewhere; never worth a warning. */
+    /** Set by etcd's tooling. Ignored without a warning. */
     private static final String UNSUPPORTED_ARCH = "ETCD_UNSUPPORTED_ARCH";
-    /** What is asked of a process, and not set for a member. */
+    /** These flags are actions rather than settings, so they have no environment variable. */
     private static final Set<String> NO_SETTINGS =
             Set.of(Flag.VERSION.environmentName(), Flag.PRINT_CONFIG.environmentName());
 
     private final Map<Flag, String> values;
-    /** Those of the values that the environment has set. */
+    /** The flags that were set by environment variables. */
     private final Set<Flag> byVariable;
 
     private final List<String> warnings;
@@ -47,10 +47,10 @@ public final class Options {
     }
 
     /**
-     * Adds the environment to a command line, or reads the file that either of them names.
+     * Merges the command line with the environment, or reads the configuration file that either names.
      *
-     * @throws ConfigException if a flag and its variable are both set, a variable's value is not of its flag's kind, or the
-     *     file cannot be read
+     * @throws ConfigException if a flag and its variable are both set, a variable has an invalid value, or the file
+     *     cannot be read
      */
     public static Options of(Arguments arguments, Map<String, String> environment) throws ConfigException {
         Settings settings = arguments.settings();
@@ -67,7 +67,7 @@ public final class Options {
         return new Options(settings.values(), byVariable, settings.warnings(), Optional.empty());
     }
 
-    /** Answers what it has set. */
+    /** Returns the flags that the environment set. */
     private static Set<Flag> addEnvironment(Settings settings, Map<String, String> environment) throws ConfigException {
         List<String> problems = new ArrayList<>();
         EnumMap<Flag, String> asked = new EnumMap<>(settings.values());
@@ -122,7 +122,7 @@ public final class Options {
         }
         PeerDoor.withoutEffect(this)
                 .forEach(flag ->
-                        warnings.add("--%s has no effect: --peer-auto-tls verifies nobody".formatted(flag.flagName())));
+                        warnings.add("--%s has no effect: --peer-auto-tls disables peer verification".formatted(flag.flagName())));
         if (!ServerConfig.hasBcryptCost(this)) {
             warnings.add("use default bcrypt cost instead of the invalid given cost");
         }
@@ -141,7 +141,7 @@ public final class Options {
         }
     }
 
-    /** What is set that this server would have to ignore, though less would be safe then than was asked for. */
+    /** Returns an error for each unsupported flag that is set and unsafe to ignore. */
     List<String> refusals() {
         List<String> refusals = new ArrayList<>();
         for (Flag flag : values.keySet()) {
@@ -172,7 +172,7 @@ public final class Options {
         return values.containsKey(flag);
     }
 
-    /** Who has set a flag that is set, for the operator. */
+    /** Returns the source of an explicitly set flag, for display. */
     String sourceOf(Flag flag) {
         if (file.isPresent()) {
             return "configuration file";
@@ -180,17 +180,17 @@ public final class Options {
         return byVariable.contains(flag) ? "environment" : "command line";
     }
 
-    /** The file that these were read from, if they were. */
+    /** Returns the configuration file, if one was used. */
     public Optional<Path> file() {
         return file;
     }
 
-    /** What the operator set, without defaults. */
+    /** Returns the explicitly set values, without defaults. */
     public Map<Flag, String> values() {
         return Collections.unmodifiableMap(values);
     }
 
-    /** What the operator set, as on a command line. */
+    /** Returns the explicitly set values in command-line syntax. */
     @Override
     public String toString() {
         return values.entrySet().stream()
@@ -198,7 +198,7 @@ public final class Options {
                 .collect(Collectors.joining(" "));
     }
 
-    /** What the operator should know of what he set; to be logged once. */
+    /** Returns warnings about the settings. The caller logs them once. */
     public List<String> warnings() {
         return Collections.unmodifiableList(warnings);
     }

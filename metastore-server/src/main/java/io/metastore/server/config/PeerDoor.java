@@ -11,8 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The URLs on which other members are served, and the TLS configuration between members (etcd: server/embed/config.go,
- * PeerSelfCert; client/pkg/transport).
+ * The peer listeners and the peer TLS configuration (etcd: server/embed/config.go, PeerSelfCert; client/pkg/transport).
  */
 public record PeerDoor(List<URI> urls, TlsConfig tls) {
     private static final List<Flag> VERIFYING = List.of(
@@ -42,7 +41,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls) {
         return new PeerDoor(urls, tls);
     }
 
-    /** As in etcd certificates that are given make --peer-auto-tls count for nothing. */
+    /** As in etcd, an explicit certificate overrides --peer-auto-tls. */
     private static boolean isSelfSigned(Options options) {
         return FlagKind.asBool(options.get(Flag.PEER_AUTO_TLS)).orElse(false) && !hasCertificate(options);
     }
@@ -52,7 +51,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls) {
                 || !options.get(Flag.PEER_KEY_FILE).isEmpty();
     }
 
-    /** What is set that counts for nothing beside --peer-auto-tls, which verifies nobody, as in etcd. */
+    /** Returns the verification flags that are set but ignored because of --peer-auto-tls, as in etcd. */
     static List<Flag> withoutEffect(Options options) {
         return isSelfSigned(options) ? VERIFYING.stream().filter(options::isSet).toList() : List.of();
     }
@@ -66,7 +65,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls) {
     private static TlsConfig withFiles(TypedOptions typed) {
         Options options = typed.options();
         List<String> problems = typed.problems();
-        // etcd looks at these only where there is a certificate.
+        // etcd validates these only if a certificate is configured.
         CertificateFiles client = hasCertificate(options)
                 ? TlsOptions.certificate(options, Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE, problems)
                 : null;
@@ -84,7 +83,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls) {
                 versions(options));
     }
 
-    // What is wrong with these is told once, by FrontDoor.
+    // FrontDoor reports errors in the next two settings, so they are dropped here.
 
     private static List<String> cipherSuites(Options options) {
         return CipherSuites.parse(TlsOptions.list(options, Flag.CIPHER_SUITES), new ArrayList<>());
@@ -94,7 +93,7 @@ public record PeerDoor(List<URI> urls, TlsConfig tls) {
         return TlsOptions.versions(options, new ArrayList<>());
     }
 
-    /** The sockets; URLs of both schemes with the same address share one. */
+    /** Returns the sockets to bind. An http and an https URL with the same address share one. */
     public List<Listener> listeners() {
         return Listener.sockets(urls, Traffic.GRPC);
     }

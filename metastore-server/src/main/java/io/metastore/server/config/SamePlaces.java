@@ -9,13 +9,13 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Whether URLs lead to the same addresses, though one may have a host's name where the other has its address (etcd: pkg/netutil). */
+/** Compares URL lists, treating a host name and its IP address as equal (etcd: pkg/netutil). */
 public final class SamePlaces {
     private static final String LOCALHOST = "localhost";
 
     private SamePlaces() {}
 
-    /** Names are looked up only if the texts differ, which may take a while; {@code localhost} is no address, as in etcd. */
+    /** Blocks on DNS only if the strings differ. As in etcd, {@code localhost} is not resolved. */
     public static boolean are(Collection<URI> these, Collection<URI> those) {
         return these.size() == those.size()
                 && (texts(these, SamePlaces::text).equals(texts(those, SamePlaces::text))

@@ -7,10 +7,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** Everything the operator may set, checked once, whole, and immutable afterwards. */
+/** The validated, immutable configuration of a member. */
 public record ServerConfig(
         String name,
         Path dataDir,
@@ -54,26 +55,26 @@ public record ServerConfig(
         PeerDoor peers,
         Monitoring monitoring) {
 
-    /** Where the state lives. */
+    /** The storage engine for the replicated state. */
     public enum StorageEngine {
         ROCKSDB,
         MEMORY
     }
 
-    /** What a quota of 0 means (etcd: server/storage/quota.go, DefaultQuotaBytes). */
+    /** The quota when the flag is 0 (etcd: server/storage/quota.go, DefaultQuotaBytes). */
     public static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
     private static final Duration REQUEST_TIMEOUT_BASE = Duration.ofSeconds(5);
     private static final Duration MIN_PROGRESS_INTERVAL = Duration.ofMillis(100);
     private static final Duration DEFAULT_PROGRESS_INTERVAL = Duration.ofMinutes(10);
     private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(50);
-    /** Entries between snapshots unless the operator says otherwise: a snapshot here is cheap but not free. */
+    /** Default number of entries between snapshots, which are cheap but not free. */
     private static final long DEFAULT_SNAPSHOT_ENTRIES = 100_000;
 
     /**
-     * Checks the options and makes them a configuration.
+     * Validates the options.
      *
-     * @throws ConfigException naming all that is wrong
+     * @throws ConfigException listing every problem
      */
     public static ServerConfig from(Options options) throws ConfigException {
         List<String> problems = new ArrayList<>(options.refusals());
@@ -94,7 +95,7 @@ public record ServerConfig(
                 Flag.INITIAL_ADVERTISE_PEER_URLS,
                 Urls.sorted(urls(options, Flag.INITIAL_ADVERTISE_PEER_URLS, problems)),
                 listenPeer);
-        // As in etcd a file that leaves the advertised URLs out gets the default, and a command line does not.
+        // As in etcd, only a configuration file may omit the advertised URLs.
         if (options.file().isEmpty()
                 && options.isSet(Flag.LISTEN_CLIENT_URLS)
                 && !options.isSet(Flag.ADVERTISE_CLIENT_URLS)) {
@@ -186,23 +187,21 @@ public record ServerConfig(
         return config;
     }
 
-    /** How long a request may take (etcd: config.ReqTimeout). */
+    /** Returns the server-side request timeout (etcd: config.ReqTimeout). */
     public Duration requestTimeout() {
         return REQUEST_TIMEOUT_BASE.plus(electionTimeout.multipliedBy(2));
     }
 
     private static void checkTimeouts(Duration heartbeat, Duration election, List<String> problems) {
         if (election.compareTo(heartbeat.multipliedBy(5)) < 0) {
-            problems.add("--election-timeout[%dms] should be at least as 5 times as --heartbeat-interval[%dms]"
-                    .formatted(election.toMillis(), heartbeat.toMillis()));
+            problems.add(String.format(Locale.ROOT, "--election-timeout[%dms] should be at least as 5 times as --heartbeat-interval[%dms]", election.toMillis(), heartbeat.toMillis()));
         }
         if (election.compareTo(MAX_ELECTION_TIMEOUT) > 0) {
-            problems.add("--election-timeout[%dms] is too long, and should be set less than 50000ms"
-                    .formatted(election.toMillis()));
+            problems.add(String.format(Locale.ROOT, "--election-timeout[%dms] is too long, and should be set less than 50000ms", election.toMillis()));
         }
     }
 
-    /** As in etcd 0 asks for the default, and what is too short is raised to the least. */
+    /** As in etcd, 0 selects the default and a too short interval is raised to the minimum. */
     private static Duration progressInterval(String text) {
         Duration interval =
                 GoDuration.parse(text).filter(given -> !given.isZero()).orElse(DEFAULT_PROGRESS_INTERVAL);
@@ -217,7 +216,7 @@ public record ServerConfig(
         return Urls.parseForClients(flag.flagName(), options.get(flag), problems);
     }
 
-    /** Empty where the list is (etcd: flags.UniqueStringsMapFromFlag). */
+    /** Splits a comma-separated list, which may be empty (etcd: flags.UniqueStringsMapFromFlag). */
     private static Set<String> names(String list) {
         return list.isEmpty() ? Set.of() : new LinkedHashSet<>(List.of(list.split(",")));
     }
@@ -237,7 +236,7 @@ public record ServerConfig(
         return checkpoints;
     }
 
-    /** Of what bcrypt does not know etcd makes the default, with a warning. */
+    /** As in etcd, an invalid cost falls back to the default, with a warning. */
     private static int bcryptCost(Options options) {
         return Integer.parseInt(
                 hasBcryptCost(options) ? options.get(Flag.BCRYPT_COST) : Flag.BCRYPT_COST.defaultValue());

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Values as they are read from one source, under today's names; and what is to be said of the names. Not thread-safe. */
+/** Values from one source under their current flag names, with deprecation warnings. Not thread-safe. */
 final class Settings {
     private final Map<Flag, String> values = new EnumMap<>(Flag.class);
     private final List<String> warnings = new ArrayList<>();
 
-    /** The kind of values that a name of today or of earlier takes; empty if there is no such name. */
+    /** Returns the value type of a current or deprecated flag, or empty for an unknown name. */
     static Optional<FlagKind> kindOf(String name) {
         Optional<Flag> flag = Flag.named(name);
         if (flag.isPresent()) {
@@ -25,7 +25,7 @@ final class Settings {
         });
     }
 
-    /** Sets what a known name stands for. As in Go a flag that is set again gets the later value, and gates add up. */
+    /** Sets a known flag. As in Go, the last value wins, but feature gates accumulate. */
     void set(String name, String value) {
         if (name.equals(Flag.FEATURE_GATES.flagName())) {
             addGates(value);
@@ -38,15 +38,15 @@ final class Settings {
         }
         OldSpellings.Meaning meaning = OldSpellings.of(name).orElseThrow();
         if (meaning instanceof OldSpellings.Meaning.Renamed renamed) {
-            warnings.add("--%s is called --%s since etcd 3.6"
+            warnings.add("--%s was renamed to --%s in etcd 3.6"
                     .formatted(name, renamed.flag().flagName()));
             values.put(renamed.flag(), renamed.flag().kind().plain(value));
         } else if (meaning instanceof OldSpellings.Meaning.Gated gated) {
             String gate = gated.gate().gateName() + "=" + value;
-            warnings.add("--%s is --feature-gates=%s since etcd 3.6".formatted(name, gate));
+            warnings.add("--%s was replaced by --feature-gates=%s in etcd 3.6".formatted(name, gate));
             addGates(gate);
         } else {
-            warnings.add("--%s has no effect: it belongs to a part of etcd that is gone".formatted(name));
+            warnings.add("--%s has no effect: the feature was removed from etcd".formatted(name));
         }
     }
 

@@ -3,13 +3,13 @@ package io.metastore.server.config;
 import java.time.Duration;
 
 /**
- * What takes longer than this is told in the log.
+ * Latency thresholds above which a request is logged.
  *
- * @param apply for a command to be applied, or a read to be answered
- * @param call for a unary call, from its request to its answer
+ * @param apply for applying a command or executing a read
+ * @param call for a unary RPC, from request to response
  */
 public record SlowThresholds(Duration apply, Duration call) {
-    /** What 0 means, as in etcd. */
+    /** The threshold when the flag is 0, as in etcd. */
     private static final Duration DEFAULT_CALL = Duration.ofMillis(300);
 
     static SlowThresholds from(TypedOptions typed) {

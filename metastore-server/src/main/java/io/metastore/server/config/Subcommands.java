@@ -8,14 +8,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** What {@code metastore snapshot} and {@code metastore stats} have in common: each is a group of commands. */
+/** Argument parsing shared by {@code metastore snapshot} and {@code metastore stats}. */
 public final class Subcommands {
     private Subcommands() {}
 
     /**
-     * Finds the command that is to be run. There is none if help is asked for, or no command is named; then help is printed.
+     * Returns the subcommand to run. Prints help and returns empty if help is requested or no subcommand is given.
      *
-     * @throws CommandLine.ParameterException if the arguments make no sense
+     * @throws CommandLine.ParameterException if the arguments are invalid
      */
     public static Optional<ParseResult> parse(CommandSpec group, List<String> arguments, PrintStream out) {
         CommandLine commandLine = new CommandLine(group);
@@ -36,7 +36,7 @@ public final class Subcommands {
         return OptionSpec.builder("--help", "-h")
                 .usageHelp(true)
                 .type(boolean.class)
-                .description("Show this text.")
+                .description("Print this help.")
                 .build();
     }
 }

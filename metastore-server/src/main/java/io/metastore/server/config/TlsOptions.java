@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what the operator says about TLS, on client ports and between members alike. */
+/** Parses the TLS flags for both client and peer listeners. */
 final class TlsOptions {
 
     private TlsOptions() {}
 
-    /** For whom a certificate is that is made for these URLs. */
+    /** Returns the hosts that a self-signed certificate for these URLs must cover. */
     static List<String> hosts(List<URI> urls) {
         return urls.stream().map(TlsOptions::host).distinct().toList();
     }
@@ -22,7 +22,7 @@ final class TlsOptions {
         return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
     }
 
-    /** Who calls through a file calls the machine it is on. */
+    /** A Unix socket has no host, so it maps to localhost. */
     private static String host(URI url) {
         return url.getHost() == null ? "localhost" : bare(url.getHost());
     }
@@ -35,7 +35,7 @@ final class TlsOptions {
         return options.get(flag).isEmpty() ? null : Path.of(options.get(flag));
     }
 
-    /** A certificate with its key; null unless both are set. */
+    /** Returns the certificate and key, or null unless both are set. */
     static @Nullable CertificateFiles certificate(
             Options options, Flag certificateFlag, Flag keyFlag, List<String> problems) {
         Path certificate = path(options, certificateFlag);
@@ -50,7 +50,7 @@ final class TlsOptions {
         return null;
     }
 
-    /** For whom a caller's certificate has to be: for hosts or by common names, not both. */
+    /** Returns the allowed host names or common names. Setting both is an error. */
     static AllowedNames allowed(Options options, Flag hostNames, Flag commonNames, List<String> problems) {
         AllowedNames allowed = new AllowedNames(list(options, hostNames), list(options, commonNames));
         if (!allowed.hosts().isEmpty() && !allowed.commonNames().isEmpty()) {
@@ -67,7 +67,7 @@ final class TlsOptions {
                 .toList();
     }
 
-    /** In the JDK's names; Go knows older ones, etcd takes these two (etcd: client/pkg/tlsutil/versions.go). */
+    /** Returns JDK protocol names. etcd accepts only these two versions (etcd: client/pkg/tlsutil/versions.go). */
     static List<String> versions(Options options, List<String> problems) {
         List<String> known = List.of("TLS1.2", "TLS1.3");
         String least = options.get(Flag.TLS_MIN_VERSION);

@@ -2,14 +2,15 @@ package io.metastore.server.config;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 
 /**
- * The options as booleans, numbers and durations. What is none, or out of range, is added to the problems, which end the start;
- * until all of them are known something harmless stands in its place.
+ * Typed access to the options. An invalid value is added to {@code problems} and replaced by a placeholder, so that
+ * validation can continue and report all errors together.
  */
 record TypedOptions(Options options, List<String> problems) {
 
-    /** As Go's flags read it. */
+    /** Parses a boolean in Go's syntax. */
     boolean bool(Flag flag) {
         return FlagKind.asBool(options.get(flag)).orElseGet(() -> {
             problems.add("--%s: expected true or false, found %s".formatted(flag.flagName(), options.get(flag)));
@@ -19,24 +20,24 @@ record TypedOptions(Options options, List<String> problems) {
 
     Duration duration(Flag flag) {
         return GoDuration.parse(options.get(flag)).orElseGet(() -> {
-            problems.add("--%s: expected a duration of zero or more, found %s"
+            problems.add("--%s: expected a non-negative duration, found %s"
                     .formatted(flag.flagName(), options.get(flag)));
             return Duration.ZERO;
         });
     }
 
-    /** As {@link #between} 0 and {@code most}, where 0 is a way to ask for the default. */
+    /** Parses an integer from 0 to {@code most}; 0 selects the flag's default. */
     long orDefault(Flag flag, long most) {
         return orElse(flag, Long.parseLong(flag.defaultValue()), most);
     }
 
-    /** As above, where 0 asks for {@code instead}. */
+    /** Parses an integer from 0 to {@code most}; 0 selects {@code instead}. */
     long orElse(Flag flag, long instead, long most) {
         long number = between(flag, 0, most);
         return number == 0 ? instead : number;
     }
 
-    /** A whole number; both bounds may be reached. */
+    /** Parses an integer within inclusive bounds. */
     long between(Flag flag, long least, long most) {
         String text = options.get(flag);
         try {
@@ -44,9 +45,9 @@ record TypedOptions(Options options, List<String> problems) {
             if (number >= least && number <= most) {
                 return number;
             }
-            problems.add("--%s: %d is not between %d and %d".formatted(flag.flagName(), number, least, most));
+            problems.add(String.format(Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, least, most));
         } catch (NumberFormatException notANumber) {
-            problems.add("--%s: not a whole number: %s".formatted(flag.flagName(), text));
+            problems.add("--%s: not an integer: %s".formatted(flag.flagName(), text));
         }
         return Math.max(least, 1);
     }

@@ -20,12 +20,12 @@ final class Urls {
 
     private Urls() {}
 
-    /** Parses a comma separated list of where members are; what is wrong with it goes to {@code problems}. */
+    /** Parses comma-separated peer URLs and adds errors to {@code problems}. */
     static List<URI> parse(String flag, String list, List<String> problems) {
         return parse(flag, list, false, problems);
     }
 
-    /** As {@link #parse}, of where clients are served: that may be a file too. */
+    /** Parses comma-separated client URLs, which may include Unix sockets. */
     static List<URI> parseForClients(String flag, String list, List<String> problems) {
         return parse(flag, list, true, problems);
     }
@@ -43,7 +43,7 @@ final class Urls {
         return urls;
     }
 
-    /** What is wrong with a list that may be empty, whoever it is for. */
+    /** Returns the first error in a possibly empty list of client or peer URLs. */
     static Optional<String> problemWith(String list) {
         return list.isEmpty()
                 ? Optional.empty()
@@ -57,7 +57,7 @@ final class Urls {
         try {
             url = new URI(text.trim());
         } catch (URISyntaxException malformed) {
-            // Of 127.0.0.1:2379 Java would say that a scheme cannot begin with a digit.
+            // For 127.0.0.1:2379, Java's message would complain that a scheme starts with a digit.
             return Optional.of(text.contains("://") ? String.valueOf(malformed.getMessage()) : noScheme(text, files));
         }
         if (files && isFile(url)) {
@@ -79,7 +79,7 @@ final class Urls {
         return "URL scheme must be %s: %s".formatted(files ? "http, https, unix, or unixs" : "http or https", text);
     }
 
-    /** As members tell of them. */
+    /** Sorts and deduplicates URLs, as members publish them. */
     static List<URI> sorted(List<URI> urls) {
         return urls.stream()
                 .distinct()
@@ -97,12 +97,12 @@ final class Urls {
         }
     }
 
-    /** Whether clients are served at a file, a Unix domain socket. */
+    /** Returns whether the URL is a Unix domain socket. */
     static boolean isFile(URI url) {
         return "unix".equals(url.getScheme()) || "unixs".equals(url.getScheme());
     }
 
-    /** All behind the slashes, so that {@code unix://localhost:2379} is a file of that name where the process was started. */
+    /** Returns everything after the slashes: {@code unix://localhost:2379} is a file in the working directory. */
     private static String file(URI url) {
         String authority = url.getAuthority() == null ? "" : url.getAuthority();
         return authority + (url.getPath() == null ? "" : url.getPath());

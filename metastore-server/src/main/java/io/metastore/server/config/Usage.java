@@ -1,6 +1,6 @@
 package io.metastore.server.config;
 
-/** What the command says of itself: in short after a usage error, at length when it is asked. */
+/** The help text: a summary after a usage error, and all flags for {@code --help}. */
 public final class Usage {
     private static final String SHORT = """
             Usage:
@@ -9,26 +9,26 @@ public final class Usage {
                 Start a member.
 
               metastore --version
-                Tell the version.
+                Print the version.
 
               metastore -h | --help
-                Tell what each flag is for.
+                Print all flags.
 
               metastore --print-config [flags]
-                Print the settings that a start would have, and who set them, as a configuration file.
+                Print the effective configuration as YAML, with the source of each value.
 
               metastore --config-file <path>
-                Read the settings from a YAML or JSON file; other flags and the environment are ignored then.
-                Durations are whole nanoseconds there, as in etcd's files (600000000000), or texts such as 10m.
+                Read a YAML or JSON configuration file. Other flags and environment variables are ignored.
+                Durations are integer nanoseconds, as in etcd (600000000000), or strings such as 10m.
 
               metastore snapshot save | status | restore
-                Save what a running member holds, look at a saved file, or make a data directory of one; -h tells more.
+                Save, inspect or restore a backup. Use -h for options.
 
               metastore stats prefixes | hot-keys | clients
-                Ask a running member where keys are and who is busy; -h tells more.
+                Show the largest prefixes, hottest keys or busiest clients. Use -h for options.
 
               metastore train
-                Make later starts faster, once for an installation.
+                Build the JVM's AOT/CDS cache for faster startup. Run once after installing.
             """;
 
     private Usage() {}

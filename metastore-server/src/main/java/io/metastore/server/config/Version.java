@@ -2,34 +2,34 @@ package io.metastore.server.config;
 
 import java.util.Locale;
 
-/** The versions this server tells of itself. */
+/** The versions that the server reports. */
 public final class Version {
-    /** The etcd release whose behaviour is served; clients decide by it what they may use. */
+    /** The etcd release that the server implements. Clients use it to detect features. */
     public static final String ETCD = "3.7.3";
-    /** What a cluster agrees on, unless it is to go back to an older release. */
+    /** The cluster version, unless a downgrade is enabled. */
     public static final String CLUSTER = "3.7.0";
-    /** etcd's storage schema that backups follow while the cluster has not agreed on a version. */
+    /** The etcd storage schema of backups until a cluster version is committed. */
     private static final String STORAGE = "3.7.0";
 
     private Version() {}
 
     /**
-     * etcd's storage schema that backups follow: the one of the cluster version. Those of 3.6 and 3.7 hold the same (etcd:
-     * server/storage/schema/schema.go).
+     * Returns the etcd storage schema of backups, which follows the cluster version. The 3.6 and 3.7 schemas have the
+     * same content (etcd: server/storage/schema/schema.go).
      *
-     * @param clusterVersion empty if there is none yet
+     * @param clusterVersion empty if none is committed yet
      */
     public static String storage(String clusterVersion) {
         return clusterVersion.isEmpty() ? STORAGE : clusterVersion;
     }
 
-    /** What {@code --version} says: etcd's four lines, which tools read. */
+    /** Returns etcd's four {@code --version} lines, which tools parse. */
     public static String text() {
         return "etcd Version: %s%nGit SHA: none%nGo Version: none (MetaStore)%nGo OS/Arch: %s/%s%n"
                 .formatted(ETCD, word("os.name"), word("os.arch"));
     }
 
-    /** The release of MetaStore itself, in a line behind those; known to the packaged server. */
+    /** Returns the extra line with MetaStore's release, which is read from the jar manifest. */
     public static String ownText() {
         String release = Version.class.getPackage().getImplementationVersion();
         return "MetaStore Version: %s%n".formatted(release == null ? "unknown" : release);

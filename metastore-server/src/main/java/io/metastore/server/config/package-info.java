@@ -1,4 +1,4 @@
-/** What the operator says, by flags, environment or file, made one checked configuration; and what the command says of itself. */
+/** Parses flags, environment variables and configuration files into a validated {@code ServerConfig}. */
 @NullMarked
 package io.metastore.server.config;
 

@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The bounds of a histogram's buckets.
+ * The upper bounds of a histogram's buckets.
  *
- * @param bounds ascending, in the unit in which they are shown; all above the last is in a bucket of its own
- * @param perUnit how many of what is counted make one of that unit
+ * @param bounds ascending, in the exported unit; +Inf is implicit
+ * @param perUnit recorded units per exported unit
  */
 public record Buckets(List<Double> bounds, double perUnit) {
     public static final double NANOS_PER_SECOND = 1e9;
@@ -17,12 +17,12 @@ public record Buckets(List<Double> bounds, double perUnit) {
         bounds = List.copyOf(bounds);
     }
 
-    /** Of durations in nanoseconds, shown in seconds; bounds double from {@code firstSeconds} on. */
+    /** Buckets for durations recorded in nanoseconds and exported in seconds. Each bound doubles the previous one. */
     public static Buckets seconds(double firstSeconds, int count) {
         return doubling(firstSeconds, count, NANOS_PER_SECOND);
     }
 
-    /** Bounds that double from {@code first} on. */
+    /** Buckets whose bounds start at {@code first} and double. */
     public static Buckets doubling(double first, int count, double perUnit) {
         Double[] bounds = new Double[count];
         double bound = first;

@@ -2,17 +2,14 @@ package io.metastore.server.metrics;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The calls of one gRPC method. Each member of the group is counted where it happens; codes are indexed by their number.
- * Thread-safe.
- */
+/** The counters of one gRPC method. Thread-safe. */
 public final class CallCounters {
     private static final int STARTED = 0;
     private static final int RECEIVED = 1;
     private static final int RECEIVED_BYTES = 2;
     private static final int SENT = 3;
     private static final int SENT_BYTES = 4;
-    /** And one more for each further code. */
+    /** The first of one counter per status code, indexed by the code's number. */
     private static final int HANDLED = 5;
 
     private final Counts counts = new Counts(HANDLED + StatusCodes.COUNT);
@@ -25,7 +22,7 @@ public final class CallCounters {
         this.times = times;
     }
 
-    /** Returns what is to be told when the call has ended. */
+    /** Counts a started call and returns the timestamp to pass to {@link #handled}. */
     public long started() {
         counts.add(STARTED, 1);
         return times == null ? 0 : System.nanoTime();
@@ -40,16 +37,16 @@ public final class CallCounters {
         sent(1, bytes);
     }
 
-    /** Several messages, of so many bytes together. */
+    /** Counts several messages with a total size of {@code bytes}. */
     public void sent(int messages, long bytes) {
         counts.add(SENT, messages);
         counts.add(SENT_BYTES, bytes);
     }
 
     /**
-     * A call has ended.
+     * Counts a completed call.
      *
-     * @param start what {@link #started} said
+     * @param start the result of {@link #started}
      */
     public void handled(int code, long start) {
         counts.add(HANDLED + code, 1);

@@ -9,11 +9,11 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients call, by method: the names of go-grpc-prometheus, which etcd has registered (etcd:
- * server/etcdserver/api/v3rpc/grpc.go). All methods are there from the start, at 0, with all codes.
+ * Per-method RPC metrics with the names of go-grpc-prometheus (etcd: server/etcdserver/api/v3rpc/grpc.go). Every method
+ * and status code is exported from startup, at 0.
  */
 public final class CallMetrics {
-    /** Those of Go's client library. */
+    /** The default buckets of the Prometheus Go client. */
     private static final Buckets TIMES = new Buckets(
             List.of(0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0), Buckets.NANOS_PER_SECOND);
 
@@ -49,7 +49,7 @@ public final class CallMetrics {
         return methods.values().stream().mapToLong(count).sum();
     }
 
-    /** Calls by the version of their client. */
+    /** Returns the call counters by client version. */
     public ClientVersions clients() {
         return clients;
     }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What comes before a scrape, one at a time. Series that come and go are registered anew for each; all others once, for the
- * first that follows. Thread-safe.
+ * Serializes scrapes and runs pending registrations before each. Fixed series are registered once; series with changing
+ * labels are refreshed for every scrape. Thread-safe.
  */
 final class ChangingSeries {
     private final Object lock = new Object();
@@ -20,14 +20,14 @@ final class ChangingSeries {
     @GuardedBy("lock")
     private final List<Runnable> refreshes = new ArrayList<>();
 
-    /** Run once, before the next scrape. It may add others. */
+    /** Runs the task once, before the next scrape. The task may add more tasks. */
     void addOnce(Runnable registration) {
         synchronized (lock) {
             registrations.add(registration);
         }
     }
 
-    /** Run before each scrape. */
+    /** Runs the task before every scrape. */
     void add(Runnable refresh) {
         synchronized (lock) {
             refreshes.add(refresh);

@@ -9,12 +9,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Calls by the version that their client says it is of (etcd: v3rpc/interceptor.go). Clients say it in every call, and mostly the
- * same: looking it up makes no object. Thread-safe.
+ * Counts calls by the client-api-version header (etcd: v3rpc/interceptor.go). Every call carries the header and it
+ * rarely changes, so the last value is cached to avoid allocation. Thread-safe.
  */
 public final class ClientVersions {
     private static final String UNKNOWN = "unknown";
-    /** What clients say is not bounded; what comes after so many counts as unknown. */
+    /** Bounds label cardinality. Further versions count as unknown. */
     private static final int MAX_VERSIONS = 100;
 
     /** The calls of one version. */
@@ -29,7 +29,7 @@ public final class ClientVersions {
         }
     }
 
-    /** What a client said. */
+    /** A header value and its counters. */
     private static final class Said {
         private final byte[] bytes;
         private final Calls calls;
@@ -51,12 +51,12 @@ public final class ClientVersions {
                 this::counts);
     }
 
-    /** The calls of clients that say nothing. */
+    /** Returns the counters for calls without the header. */
     public Calls unknown() {
         return unknown;
     }
 
-    /** The calls of clients that say this; the bytes are not kept. */
+    /** Returns the counters for a header value. Does not retain the array. */
     public Calls of(byte[] version) {
         Said before = last;
         if (Arrays.equals(before.bytes, version)) {

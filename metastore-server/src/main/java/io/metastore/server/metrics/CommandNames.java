@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What etcd calls the requests that commands are made of (etcd: v3_server.go, getRequestType; apply/uber_applier.go). Changes of
- * the member list have no name: in etcd they are no requests of this kind.
+ * Maps commands to etcd's request type labels (etcd: v3_server.go, getRequestType; apply/uber_applier.go). Membership
+ * changes have no label, because etcd does not apply them as requests.
  */
 final class CommandNames {
     private static final Map<Class<?>, String> NAMES = Map.ofEntries(
@@ -19,7 +19,7 @@ final class CommandNames {
             entry(Command.Compact.class, "Compaction"),
             entry(Command.LeaseGrant.class, "LeaseGrant"),
             entry(Command.LeaseRevoke.class, "LeaseRevoke"),
-            // One for all leases that end together.
+            // One command revokes all leases that expire together.
             entry(Command.RevokeExpired.class, "LeaseRevoke"),
             entry(Command.LeaseCheckpoint.class, "LeaseCheckpoint"),
             entry(Command.Alarm.class, "Alarm"),
@@ -41,7 +41,7 @@ final class CommandNames {
 
     private CommandNames() {}
 
-    /** What the command is named by: the same for all commands of one name. */
+    /** Returns the class that determines the command's label. */
     static Class<?> kindOf(Command command) {
         Command inner = command instanceof Command.Asked asked ? asked.command() : command;
         return inner instanceof Command.ChangeAuth auth ? auth.change().getClass() : inner.getClass();

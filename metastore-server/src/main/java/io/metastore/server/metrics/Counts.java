@@ -8,21 +8,22 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some sums, by index, that each request adds to. A thread has a row of them that no other writes, so adding takes no atomic instruction, and
- * the sums of one request lie side by side. A get adds to eleven, which as adders would be as many atomic instructions and cache lines.
+ * An array of counters, striped by thread. Each thread writes its own row, so an increment needs no atomic instruction
+ * and a request's counters are adjacent. A get updates eleven counters; LongAdders would cost eleven atomic
+ * instructions and cache lines.
  *
- * <p>A row stays with the first thread that came to its place, also when that has ended: it is meant for event loops and the apply thread,
- * which live as long as their member. Others of that place share adders. Thread-safe, and exact.
+ * <p>The first thread that maps to a slot owns it, even after it exits. This suits event loops and the apply thread,
+ * which live as long as the member. Colliding threads fall back to shared adders. Thread-safe and exact.
  */
 final class Counts {
-    /** A power of two. Threads of one pool have ids that follow each other, and so places of their own. */
+    /** A power of two. Threads of one pool have consecutive IDs and therefore distinct slots. */
     static final int PLACES = 128;
 
-    /** A row begins with the id of its thread. */
+    /** Index of the owning thread's ID in a row. */
     private static final int OWNER = 0;
 
     private static final int FIRST = OWNER + 1;
-    /** A cache line behind the sums: the collector moves rows next to each other. */
+    /** One cache line against false sharing: the garbage collector moves rows next to each other. */
     private static final int PADDING = 8;
 
     private static final VarHandle SUM = MethodHandles.arrayElementVarHandle(long[].class);
@@ -30,7 +31,7 @@ final class Counts {
     private final AtomicReferenceArray<long @Nullable []> rows = new AtomicReferenceArray<>(PLACES);
     private final LongAdder[] shared;
 
-    /** With the indexes from 0 to below {@code size}. */
+    /** Creates counters with indexes from 0 to {@code size - 1}. */
     Counts(int size) {
         shared = new LongAdder[size];
         Arrays.setAll(shared, index -> new LongAdder());
@@ -59,7 +60,7 @@ final class Counts {
         return (int) thread & (PLACES - 1);
     }
 
-    /** What is added meanwhile may be missing, as from an adder's sum. */
+    /** Like {@link LongAdder#sum}, may miss concurrent updates. */
     long sum(int index) {
         long sum = shared[index].sum();
         for (int place = 0; place < PLACES; place++) {

@@ -2,9 +2,9 @@ package io.metastore.server.metrics;
 
 import java.math.BigDecimal;
 
-/** Numbers as Go's client library writes them into the text format: 1, 0.001, 1.048576e+06. */
+/** Formats numbers like the Prometheus Go client: 1, 0.001, 1.048576e+06. */
 final class GoNumber {
-    /** Digits before the point from which on Go turns to exponents (Go: strconv, the shortest form of %g). */
+    /** Go uses an exponent above this many integer digits (Go: strconv, the shortest form of %g). */
     private static final int MOST_DIGITS = 6;
 
     private static final int LEAST_EXPONENT = -4;
@@ -35,7 +35,7 @@ final class GoNumber {
         out.append(Math.abs(exponent) < 10 ? "0" : "").append(Math.abs(exponent));
     }
 
-    /** The shortest digits that give the value again; Java's are not always the shortest for whole numbers. */
+    /** Returns the shortest decimal that round-trips. Double.toString is not always shortest for integers. */
     private static BigDecimal exactly(double value) {
         boolean whole = value == Math.rint(value) && Math.abs(value) < 1L << 53;
         return whole ? BigDecimal.valueOf((long) value) : new BigDecimal(Double.toString(value));

@@ -5,7 +5,7 @@ import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPoin
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.function.LongConsumer;
 
-/** How much of something there was how often, in buckets. Thread-safe. */
+/** A histogram with fixed buckets. Thread-safe. */
 public final class Histogram implements LongConsumer {
     private static final int SUM = 0;
     private static final int FIRST_BUCKET = 1;
@@ -28,13 +28,13 @@ public final class Histogram implements LongConsumer {
         shown[size] = Double.POSITIVE_INFINITY;
     }
 
-    /** Counts one of so much, in the unit that is counted: for durations, nanoseconds. */
+    /** Records one observation. Durations are in nanoseconds. */
     @Override
     public void accept(long amount) {
         accept(amount, 1);
     }
 
-    /** Counts several of so much each. */
+    /** Records the same observation several times. */
     void accept(long amount, int times) {
         int bucket = 0;
         while (bucket < bounds.length && amount > bounds[bucket]) {

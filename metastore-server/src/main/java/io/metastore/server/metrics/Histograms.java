@@ -7,7 +7,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The histograms of one name, by their labels. Thread-safe. */
+/** A histogram family: one histogram per label set. Thread-safe. */
 public final class Histograms implements Collector {
     private final String name;
     private final String help;
@@ -21,9 +21,9 @@ public final class Histograms implements Collector {
     }
 
     /**
-     * One of them, which is there from now on.
+     * Returns the histogram for the labels, creating it on first use.
      *
-     * @param labels names and values by turns
+     * @param labels alternating names and values
      */
     public Histogram of(String... labels) {
         return known.computeIfAbsent(Labels.of(labels), its -> new Histogram(buckets));

@@ -14,13 +14,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's metrics: a registry of Micrometer's. What happens often is counted elsewhere, in adders, and read here when
- * somebody asks: nothing in this class is on the way of a request. The registry and the thousand meters in it are made for
- * the first who does, so that a start does not wait for them. Thread-safe.
+ * A member's Micrometer registry. Hot paths update their own counters, which are read at scrape time, so this class is
+ * not on the request path. The first scrape creates the registry and its roughly 1,000 meters, which keeps them out of
+ * startup. Thread-safe.
  *
- * <p>Gauges and counters are Micrometer's. Histograms are collectors of the Prometheus registry below it ({@link Histograms}): a
- * {@code Timer} would show a {@code _max} that etcd does not have, and would keep a window of time beside its buckets for each
- * value recorded.
+ * <p>Gauges and counters are Micrometer meters. Histograms are plain Prometheus collectors ({@link Histograms}),
+ * because a {@code Timer} exports a {@code _max} series that etcd lacks and updates a time window for every
+ * observation.
  */
 public final class Metrics {
     /** Content type of the text format that {@link #text} writes. */
@@ -28,14 +28,14 @@ public final class Metrics {
 
     private final Map<String, Histograms> histograms = new ConcurrentHashMap<>();
     private final ChangingSeries changing = new ChangingSeries();
-    /** Null until the first scrape. Looked at by one at a time: within {@link ChangingSeries#whileFresh}. */
+    /** Null until the first scrape. Accessed only within {@link ChangingSeries#whileFresh}. */
     private @Nullable PrometheusMeterRegistry registry;
 
     private PrometheusMeterRegistry registry() {
         PrometheusMeterRegistry made = registry;
         if (made == null) {
             made = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-            // Names are etcd's, as they stand.
+            // Export etcd's names unchanged.
             made.config().namingConvention(NamingConvention.identity).onMeterRegistrationFailed((id, why) -> {
                 throw new IllegalArgumentException("%s: %s".formatted(id, why));
             });
@@ -44,15 +44,15 @@ public final class Metrics {
         return made;
     }
 
-    /** Runs it before the first text is made: for what takes time to find. It may add metrics. */
+    /** Defers an expensive registration until the next scrape. */
     public void whenAsked(Runnable registration) {
         changing.addOnce(registration);
     }
 
     /**
-     * A value that goes up and down.
+     * Registers a gauge.
      *
-     * @param labels names and values by turns
+     * @param labels alternating names and values
      */
     public void gauge(String name, String help, DoubleSupplier value, String... labels) {
         changing.addOnce(() -> Gauge.builder(name, value::getAsDouble)
@@ -61,20 +61,20 @@ public final class Metrics {
                 .register(registry()));
     }
 
-    /** As above: a value that never goes down. */
+    /** Registers a counter. Labels are alternating names and values. */
     public void counter(String name, String help, DoubleSupplier value, String... labels) {
         changing.addOnce(() -> register(name, help, Tags.of(labels), value));
     }
 
     private void register(String name, String help, Tags labels, DoubleSupplier value) {
-        // What it counts for is held weakly; who has the registry has this.
+        // Micrometer holds the state object weakly; this object lives as long as the registry.
         FunctionCounter.builder(name, this, owner -> value.getAsDouble())
                 .description(help)
                 .tags(labels)
                 .register(registry());
     }
 
-    /** Values that go up and down, and come and go: {@code now} is asked for all there are, each time. */
+    /** Registers a gauge family whose label sets change. Every scrape calls {@code now} for the current series. */
     public void gauges(String name, String help, Supplier<? extends Map<Tags, ? extends Number>> now) {
         changing.addOnce(() -> {
             MultiGauge gauges = MultiGauge.builder(name).description(help).register(registry());
@@ -86,23 +86,23 @@ public final class Metrics {
         });
     }
 
-    /** As above: values that never go down, and stay once they are there. */
+    /** Registers a counter family whose label sets grow. A series is never removed. */
     public void counters(String name, String help, Supplier<? extends Map<Tags, ? extends Number>> now) {
         Map<Tags, Number> last = new ConcurrentHashMap<>();
         changing.add(() -> now.get().forEach((labels, value) -> {
-            // The value as it is now, not the adder that it may be.
+            // Copy the value, because the Number may be a live adder.
             if (last.put(labels, value.doubleValue()) == null) {
                 register(name, help, labels, () -> last.getOrDefault(labels, 0).doubleValue());
             }
         }));
     }
 
-    /** A histogram without labels, shown from the start. */
+    /** Registers a histogram without labels, exported from startup. */
     public Histogram histogram(String name, String help, Buckets buckets) {
         return histograms(name, help, buckets).of();
     }
 
-    /** Histograms with labels; each is shown from when it is asked for. */
+    /** Registers a histogram family. Each series is exported from its first use. */
     public Histograms histograms(String name, String help, Buckets buckets) {
         return histograms.computeIfAbsent(name, its -> {
             Histograms made = new Histograms(its, help, buckets);
@@ -112,9 +112,9 @@ public final class Metrics {
     }
 
     /**
-     * All of them, in Prometheus' text format 0.0.4; takes milliseconds, the first time some hundred.
+     * Returns all metrics in Prometheus text format 0.0.4. Takes milliseconds, or a few hundred on the first call.
      *
-     * @throws IllegalArgumentException if one cannot be registered: its name is taken for another type, or with other labels
+     * @throws IllegalArgumentException if a name is registered with conflicting types or labels
      */
     public String text() {
         return changing.whileFresh(

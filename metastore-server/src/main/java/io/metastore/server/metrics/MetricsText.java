@@ -11,9 +11,9 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 
 /**
- * A scrape in Prometheus' text format 0.0.4, written as Go's library writes it. The writer that comes with the registry ends each
- * counter's name with {@code _total}, which etcd's older counters do not have, and writes {@code le="1.0"} where etcd has
- * {@code le="1"}: for a Prometheus, another series.
+ * Writes Prometheus text format 0.0.4 exactly like the Go client. The registry's own writer would change series
+ * identities: it appends {@code _total}, which etcd's older counters lack, and writes {@code le="1.0"} for {@code
+ * le="1"}.
  */
 final class MetricsText {
     private static final int USUAL_CHARS = 1 << 17;
@@ -22,7 +22,7 @@ final class MetricsText {
 
     private MetricsText() {}
 
-    /** Families in the order of their names. */
+    /** Writes the families sorted by name. */
     static String of(MetricSnapshots families) {
         MetricsText text = new MetricsText();
         families.forEach(text::append);
@@ -44,7 +44,7 @@ final class MetricsText {
             head(family, name, "histogram");
             histograms.getDataPoints().forEach(point -> histogram(name, point));
         } else {
-            throw new IllegalStateException("%s is a %s".formatted(name, family.getClass()));
+            throw new IllegalStateException("metric %s has unsupported type %s".formatted(name, family.getClass()));
         }
     }
 
@@ -88,7 +88,7 @@ final class MetricsText {
         out.append('\n');
     }
 
-    /** By name, as labels are. */
+    /** Labels are already sorted by name. */
     private void append(Labels labels) {
         String separator = "";
         for (Label label : labels) {

@@ -8,9 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long requests took, from where they are taken in to where they are answered, and how long of it was applying and reading
- * (etcd: etcdserver/metrics.go, txn/metrics.go). The clock is read once for all commands of an entry, and once for each that is
- * applied. Thread-safe.
+ * Request, apply and range latency (etcd: etcdserver/metrics.go, txn/metrics.go). Callers read the clock once per log
+ * entry and once per applied command. Thread-safe.
  */
 public final class RequestMetrics {
     private final Times requests;
@@ -43,12 +42,12 @@ public final class RequestMetrics {
                 Buckets.seconds(0.001, 14));
     }
 
-    /** Commands of one entry got their outcomes, also those that are refusals: as in etcd. */
+    /** Records the commands of an applied entry. As in etcd, rejected commands count as successful. */
     public void answered(List<Command> commands, long nanos) {
         took(commands, true, nanos);
     }
 
-    /** Nobody knows what becomes of them, or they were not proposed. */
+    /** Records commands that were not proposed or whose outcome is unknown. */
     public void failed(List<Command> commands, long nanos) {
         took(commands, false, nanos);
     }
@@ -74,21 +73,21 @@ public final class RequestMetrics {
         }
     }
 
-    /** Apply thread: a command was executed, and is not in the engine yet. */
+    /** Records a command's execution, excluding the engine write. Called on the apply thread. */
     public void applied(Command command, boolean success, long nanos) {
         count(applies.of(command, success), nanos, 1);
     }
 
-    /** Apply thread: what the commands of a batch have changed is in the engine. */
+    /** Records the engine write of a batch. Called on the apply thread. */
     public void committed(long nanos) {
         commits.accept(nanos);
     }
 
     /**
-     * A Range is over.
+     * Records a completed Range.
      *
-     * @param nanos from the request on
-     * @param readNanos of it, behind the read gate; negative if it did not come so far
+     * @param nanos total latency
+     * @param readNanos time after the read gate opened; negative if the request failed earlier
      */
     public void ranged(boolean success, long nanos, long readNanos) {
         if (readNanos >= 0) {
@@ -97,12 +96,12 @@ public final class RequestMetrics {
         rangeRequests.of(success).accept(nanos);
     }
 
-    /** A Txn that only reads is over. */
+    /** Records a completed read-only Txn. */
     public void readTxn(boolean success, long nanos) {
         readOnlyTxns.of(success).accept(nanos);
     }
 
-    /** Histograms by what commands ask for; made when the first of a kind comes. */
+    /** Histograms by request type, created on first use. */
     private static final class Times {
         private final Map<Class<?>, SuccessHistogram> known = new ConcurrentHashMap<>();
         private final Function<String, SuccessHistogram> make;
@@ -111,7 +110,7 @@ public final class RequestMetrics {
             this.make = make;
         }
 
-        /** Null if etcd has no name for it. */
+        /** Returns null if etcd has no label for the command. */
         @Nullable
         Histogram of(Command command, boolean success) {
             Class<?> kind = CommandNames.kindOf(command);

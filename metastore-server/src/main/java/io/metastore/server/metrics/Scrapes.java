@@ -6,7 +6,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Makes the text of metrics, and counts who asks for it (Go: promhttp). Thread-safe. */
+/** Serves and counts scrapes (Go: promhttp). Thread-safe. */
 public final class Scrapes {
     private final Metrics metrics;
     private final Executor executor;
@@ -16,7 +16,7 @@ public final class Scrapes {
     private final LongAdder refused = new LongAdder();
 
     /**
-     * @param executor makes the text; may refuse
+     * @param executor renders the metrics; may reject tasks
      */
     public Scrapes(Metrics metrics, Executor executor) {
         this.metrics = metrics;
@@ -38,9 +38,9 @@ public final class Scrapes {
     }
 
     /**
-     * Completes with the text, on the executor.
+     * Renders the metrics on the executor.
      *
-     * @throws RejectedExecutionException if there is too much to do
+     * @throws RejectedExecutionException if the executor is saturated
      */
     public CompletableFuture<String> text() {
         inFlight.incrementAndGet();

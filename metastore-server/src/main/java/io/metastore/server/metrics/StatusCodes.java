@@ -2,7 +2,7 @@ package io.metastore.server.metrics;
 
 import java.util.List;
 
-/** Names of gRPC's status codes as Go writes them, by their number (gRPC: codes.Code). */
+/** Go's names for gRPC status codes, indexed by number (gRPC: codes.Code). */
 public final class StatusCodes {
     private static final List<String> NAMES = List.of(
             "OK",
@@ -23,7 +23,7 @@ public final class StatusCodes {
             "DataLoss",
             "Unauthenticated");
 
-    /** Codes are the numbers below it. */
+    /** The number of status codes. */
     public static final int COUNT = NAMES.size();
 
     private StatusCodes() {}

@@ -3,7 +3,7 @@ package io.metastore.server.metrics;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** How long something took, apart by whether it succeeded: label {@code success}. Either is shown from its first on. */
+/** A pair of histograms split by the {@code success} label. Each is exported from its first observation. */
 final class SuccessHistogram {
     private final Histograms family;
     private final String[] labels;

@@ -1,4 +1,4 @@
-/** What is counted and timed, and how it is shown: etcd's names where etcd has one, {@code metastore_} for our own. */
+/** The metrics registry, counters, histograms and text format. Names are etcd's or start with {@code metastore_}. */
 @NullMarked
 package io.metastore.server.metrics;
 

@@ -26,16 +26,15 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Which numbers of a member are shown under which names: etcd's, with etcd's types, where they mean the same, so that its
- * dashboards and alerts work (etcd: the metrics.go files, contrib/mixin). Some names of etcd's that end in {@code _total} are
- * gauges there too.
+ * Exports a member's state under etcd's metric names and types, so that etcd's dashboards and alerts work (etcd: the
+ * metrics.go files, contrib/mixin). As in etcd, some names that end in {@code _total} are gauges.
  */
 public final class MemberMetrics {
     private final Metrics metrics;
     private final Parts parts;
     private final Replica replica;
 
-    /** Who is asked. */
+    /** The components that supply the values. */
     public record Parts(
             Replica replica,
             WatchHub hub,
@@ -50,7 +49,7 @@ public final class MemberMetrics {
         this.replica = parts.replica();
     }
 
-    /** To be told from the start on, as the first leader counts; and so does one that was lost and is back. */
+    /** Register this listener before Raft starts: the first leader counts as a change, as does a returning one. */
     public static Consumer<Leadership> leaderChanges(Metrics metrics) {
         LongAdder changes = new LongAdder();
         AtomicLong last = new AtomicLong();
@@ -73,7 +72,7 @@ public final class MemberMetrics {
     public static void audit(Metrics metrics, AuditLog audit) {
         metrics.counter(
                 "metastore_audit_lost_total",
-                "Lines of the audit log that did not fit or could not be written.",
+                "Audit log lines dropped because the buffer was full or a write failed.",
                 audit::lostLines);
         metrics.counter("metastore_audit_written_total", "Lines written to the audit log.", audit::writtenLines);
     }
@@ -131,7 +130,7 @@ public final class MemberMetrics {
                         feature.stage()));
     }
 
-    /** Major and minor alone; nothing until a version is agreed on. */
+    /** Exports major.minor, or no series until a cluster version is committed. */
     private static Map<Tags, Number> clusterVersion(String version) {
         int end = version.lastIndexOf('.');
         return end < 0 ? Map.of() : Map.of(Tags.of("cluster_version", version.substring(0, end)), 1);
@@ -180,7 +179,7 @@ public final class MemberMetrics {
                 });
     }
 
-    /** In the words of etcd's own layer, not of its clients' (etcd: api/membership/errors.go). */
+    /** Uses etcd's internal error text, not the one clients see (etcd: api/membership/errors.go). */
     private static String reason(EtcdError error) {
         return switch (error) {
             case MEMBER_NOT_FOUND -> "membership: ID not found";
@@ -199,7 +198,7 @@ public final class MemberMetrics {
                 health.checks()::totals);
     }
 
-    /** One that is disarmed is shown as 0, once it has been shown as 1. */
+    /** A disarmed alarm is exported as 0 if an earlier scrape exported it as 1. */
     private void alarms(AlarmStore alarms) {
         Set<Tags> seen = ConcurrentHashMap.newKeySet();
         metrics.gauges(

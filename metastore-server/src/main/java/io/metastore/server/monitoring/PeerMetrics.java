@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/** What goes between this member and the others, by member (etcd: api/rafthttp/metrics.go, api/membership/metrics.go). */
+/** Network metrics per peer (etcd: api/rafthttp/metrics.go, api/membership/metrics.go). */
 public final class PeerMetrics {
     private final Metrics metrics;
     private final PeerNetwork peers;
@@ -59,7 +59,7 @@ public final class PeerMetrics {
                 () -> of(traffic -> true, id -> one(label, id), count));
     }
 
-    /** To be measured every {@link RoundTrips#EVERY}. */
+    /** Returns the round-trip probe. The caller runs it every {@link RoundTrips#EVERY}. */
     public RoundTrips roundTrips() {
         Histograms times = metrics.histograms(
                 "etcd_network_peer_round_trip_time_seconds",

@@ -8,12 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The process and its JVM. Names that begin with {@code process_} are those of Prometheus' client for Go, values the kernel's. */
+/** Process and JVM metrics. The {@code process_} series use the Prometheus Go client's names and kernel values. */
 final class ProcessMetrics {
     private static final double NANOS_PER_SECOND = 1e9;
     private static final double MILLIS_PER_SECOND = 1e3;
     private static final int KIB = 1024;
-    /** What Go's client says where there is no limit. */
+    /** The value that the Go client reports for no limit. */
     private static final double UNLIMITED = Math.pow(2, Long.SIZE);
 
     private static final Path STATUS = Path.of("/proc/self/status");
@@ -75,18 +75,18 @@ final class ProcessMetrics {
         metrics.gauge("metastore_heap_used_bytes", "Bytes of the Java heap in use.", () -> memory.getHeapMemoryUsage()
                 .getUsed());
         metrics.gauge(
-                "metastore_heap_max_bytes", "Bytes that the Java heap may grow to.", () -> memory.getHeapMemoryUsage()
+                "metastore_heap_max_bytes", "Maximum Java heap size in bytes.", () -> memory.getHeapMemoryUsage()
                         .getMax());
         ManagementFactory.getGarbageCollectorMXBeans().forEach(collector -> {
             metrics.counter(
                     "metastore_gc_collections_total",
-                    "Collections of the Java heap.",
+                    "Number of garbage collections.",
                     collector::getCollectionCount,
                     "collector",
                     collector.getName());
             metrics.counter(
                     "metastore_gc_milliseconds_total",
-                    "Time spent collecting, in milliseconds.",
+                    "Time spent in garbage collection, in milliseconds.",
                     collector::getCollectionTime,
                     "collector",
                     collector.getName());
@@ -113,7 +113,7 @@ final class ProcessMetrics {
         return Double.NaN;
     }
 
-    /** Of all processes that share this one's network, loopback included, as with Go's client. */
+    /** Covers the whole network namespace, including loopback, like the Go client. */
     private static double network(String field) {
         List<String> table = lines(NETWORK).stream()
                 .filter(line -> line.startsWith("IpExt:"))

@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What raft's log, snapshots and heartbeats take (etcd: storage/wal, api/snap, api/rafthttp: metrics.go). Snapshots that
- * members send each other are told apart by member.
+ * Raft log, snapshot and heartbeat metrics (etcd: storage/wal, api/snap, api/rafthttp: metrics.go). Snapshot transfers
+ * are labelled by peer.
  */
 public final class RaftMetrics implements RaftObserver {
     private final Histogram writes;
@@ -47,7 +47,7 @@ public final class RaftMetrics implements RaftObserver {
         received = new Transfers(metrics, "receive", "From");
     }
 
-    /** What a member that has started tells when it is asked. */
+    /** Registers the metrics that are read from a running node at scrape time. */
     static void bind(Metrics metrics, RaftNode raft) {
         metrics.gauge(
                 "etcd_server_has_leader",
@@ -121,7 +121,7 @@ public final class RaftMetrics implements RaftObserver {
         lateHeartbeats.increment();
     }
 
-    /** Snapshots in one direction, by the other member. */
+    /** Snapshot transfers in one direction, by peer. */
     private static final class Transfers {
         private final String label;
         private final Map<Long, LongAdder> inFlight = new ConcurrentHashMap<>();
@@ -152,7 +152,7 @@ public final class RaftMetrics implements RaftObserver {
 
         void begun(long member) {
             of(inFlight, member).increment();
-            // Shown from the first on, both.
+            // Export both counters from the first transfer.
             of(successes, member).add(0);
             of(failures, member).add(0);
         }

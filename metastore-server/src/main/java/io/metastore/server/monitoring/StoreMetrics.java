@@ -16,7 +16,7 @@ import java.util.Collection;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Keys, leases, watches, and the work on all of them (etcd: storage/mvcc, storage/backend, lease: metrics.go). */
+/** Key, lease, watch and maintenance metrics (etcd: storage/mvcc, storage/backend, lease: metrics.go). */
 final class StoreMetrics {
     private final Metrics metrics;
 
@@ -185,6 +185,6 @@ final class StoreMetrics {
                 "Total number of pending events to be sent.",
                 hub::pendingEvents);
         metrics.gauge(
-                "metastore_watch_pending_bytes", "Bytes of events that wait for watching clients.", hub::pendingBytes);
+                "metastore_watch_pending_bytes", "Bytes of events queued for watch clients.", hub::pendingBytes);
     }
 }

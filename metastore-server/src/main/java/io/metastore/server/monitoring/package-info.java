@@ -1,4 +1,4 @@
-/** What of a member is shown as which metric. */
+/** Binds the components of a member to etcd's metric names. */
 @NullMarked
 package io.metastore.server.monitoring;
 

@@ -97,8 +97,8 @@ class ArgumentsTest {
         assertThat(parse("--experimental-watch-progress-notify-interval=5s").values())
                 .containsEntry(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL, "5s");
         assertThat(warnings("--experimental-watch-progress-notify-interval=5s"))
-                .containsExactly("--experimental-watch-progress-notify-interval is called"
-                        + " --watch-progress-notify-interval since etcd 3.6");
+                .containsExactly("--experimental-watch-progress-notify-interval was renamed to"
+                        + " --watch-progress-notify-interval in etcd 3.6");
         assertThat(parse("--experimental-enable-lease-checkpoint", "--experimental-initial-corrupt-check=true")
                         .values())
                 .containsEntry(Flag.FEATURE_GATES, "LeaseCheckpoint=true,InitialCorruptCheck=true");
@@ -121,13 +121,13 @@ class ArgumentsTest {
     @Test
     void whatHasNoEffectIsSaidToHaveNone() throws Exception {
         assertThat(warnings("--backend-batch-limit=5"))
-                .containsExactly("--backend-batch-limit has no effect: the state is not kept in bbolt");
+                .containsExactly("--backend-batch-limit has no effect: the storage engine is not bbolt");
         assertThat(warnings("--feature-gates=InitialCorruptCheck=true,PriorityRequest=true"))
-                .containsExactly("feature gate PriorityRequest has no effect: all requests are of one priority");
+                .containsExactly("feature gate PriorityRequest has no effect: all requests have the same priority");
         assertThat(warnings("--peer-auto-tls", "--peer-trusted-ca-file=x", "--peer-cert-allowed-cn=m1"))
                 .containsExactly(
-                        "--peer-trusted-ca-file has no effect: --peer-auto-tls verifies nobody",
-                        "--peer-cert-allowed-cn has no effect: --peer-auto-tls verifies nobody");
+                        "--peer-trusted-ca-file has no effect: --peer-auto-tls disables peer verification",
+                        "--peer-cert-allowed-cn has no effect: --peer-auto-tls disables peer verification");
         assertThat(warnings("--peer-trusted-ca-file=x", "--peer-cert-allowed-cn=m1"))
                 .isEmpty();
         assertThat(warnings("--max-snapshots=5"))

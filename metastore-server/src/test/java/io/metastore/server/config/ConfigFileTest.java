@@ -212,23 +212,23 @@ class ConfigFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            name: 5                                   | name: expected a text (in quotes), found 5
-            heartbeat-interval: "100"                 | heartbeat-interval: expected a whole number, found the text '100'
-            heartbeat-interval: 1.5                   | heartbeat-interval: expected a whole number, found 1.5
+            name: 5                                   | name: expected a quoted string, found 5
+            heartbeat-interval: "100"                 | heartbeat-interval: expected an integer, found the string '100'
+            heartbeat-interval: 1.5                   | heartbeat-interval: expected an integer, found 1.5
             max-txn-ops: -1                           | max-txn-ops: parse error: -1
-            pre-vote: "maybe"                         | pre-vote: expected true or false, found the text 'maybe'
-            log-outputs: stderr                       | log-outputs: expected a list, found the text 'stderr'
-            auto-compaction-retention: 1              | auto-compaction-retention: expected a text (in quotes), found 1
+            pre-vote: "maybe"                         | pre-vote: expected true or false, found the string 'maybe'
+            log-outputs: stderr                       | log-outputs: expected a list, found the string 'stderr'
+            auto-compaction-retention: 1              | auto-compaction-retention: expected a quoted string, found 1
             feature-gates: Foo=true                   | feature-gates: unrecognized feature gate: Foo
-            client-transport-security: 5              | client-transport-security: expected keys and values, found 5
-            client-transport-security: {cert-fil: x}  | client-transport-security.cert-fil: no such setting here; known are allowed-cn, allowed-hostname,
+            client-transport-security: 5              | client-transport-security: expected a mapping, found 5
+            client-transport-security: {cert-fil: x}  | client-transport-security.cert-fil: unknown key; valid keys are allowed-cn, allowed-hostname,
             client-transport-security: {client-cert-auth: 1} | client-transport-security.client-cert-auth: expected true or false, found 1
-            client-cert-auth: true                    | client-cert-auth belongs into the block client-transport-security
-            client-cert-allowed-cn: x                 | client-cert-allowed-cn belongs into the block client-transport-security
-            peer-cert-file: x                         | peer-cert-file belongs into the block peer-transport-security
-            proxy: 'on'                               | the v2 proxy is not served
-            - a                                       | expected keys and values, found a list
-            a: b: c                                   | is no YAML
+            client-cert-auth: true                    | client-cert-auth must be set in the client-transport-security block
+            client-cert-allowed-cn: x                 | client-cert-allowed-cn must be set in the client-transport-security block
+            peer-cert-file: x                         | peer-cert-file must be set in the peer-transport-security block
+            proxy: 'on'                               | the v2 proxy is not supported
+            - a                                       | expected a mapping, found a list
+            a: b: c                                   | is not valid YAML
             watch-progress-notify-interval: never     | watch-progress-notify-interval: parse error: never
             """)
     void whatIsNotOfItsKindIsRefused(String text, String problem) {

@@ -35,7 +35,7 @@ class PrintedConfigTest {
 
         assertThat(printed(options).lines())
                 .contains(
-                        "# warning: --backend-batch-limit has no effect: the state is not kept in bbolt",
+                        "# warning: --backend-batch-limit has no effect: the storage engine is not bbolt",
                         "# warning: cannot set special environment variable ETCD_PRINT_CONFIG",
                         "name: \"m1\"  # command line",
                         "backend-batch-limit: 5  # command line",

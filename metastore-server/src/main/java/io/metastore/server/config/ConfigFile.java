@@ -114,7 +114,8 @@ final class ConfigFile {
     private static @Nullable Object load(Path file) throws ConfigException {
         try {
             if (Files.size(file) > MAX_BYTES) {
-                throw new ConfigException(String.format(Locale.ROOT, "%s: configuration file exceeds %d bytes", file, MAX_BYTES));
+                throw new ConfigException(
+                        String.format(Locale.ROOT, "%s: configuration file exceeds %d bytes", file, MAX_BYTES));
             }
             // The last duplicate key wins, as in etcd.
             LoadSettings syntax = LoadSettings.builder()
@@ -267,7 +268,9 @@ final class ConfigFile {
         if (nanos.isPresent()) {
             return Optional.of(nanos.get() + "ns");
         }
-        return value instanceof String text ? Optional.of(text) : mismatch(key, "a duration or integer nanoseconds", value);
+        return value instanceof String text
+                ? Optional.of(text)
+                : mismatch(key, "a duration or integer nanoseconds", value);
     }
 
     private Optional<String> listAsText(String key, Object value) {

@@ -17,16 +17,15 @@ public final class FeatureGates {
     /** A gate of etcd 3.7. */
     public enum Gate {
         COMPACT_HASH_CHECK("CompactHashCheck", false, FlagEffect.SERVED),
-        FAST_LEASE_KEEP_ALIVE("FastLeaseKeepAlive", true, FlagEffect.none("keep-alives never wait for the applied index")),
+        FAST_LEASE_KEEP_ALIVE(
+                "FastLeaseKeepAlive", true, FlagEffect.none("keep-alives never wait for the applied index")),
         INITIAL_CORRUPT_CHECK("InitialCorruptCheck", false, FlagEffect.SERVED),
         LEASE_CHECKPOINT("LeaseCheckpoint", false, FlagEffect.SERVED),
         LEASE_CHECKPOINT_PERSIST(
                 "LeaseCheckpointPersist", false, FlagEffect.none("lease checkpoints are always persisted")),
         PRIORITY_REQUEST("PriorityRequest", false, FlagEffect.none("all requests have the same priority")),
         SET_MEMBER_LOCAL_ADDR(
-                "SetMemberLocalAddr",
-                false,
-                FlagEffect.none("the operating system chooses the source address")),
+                "SetMemberLocalAddr", false, FlagEffect.none("the operating system chooses the source address")),
         STOP_GRPC_SERVICE_ON_DEFRAG(
                 "StopGRPCServiceOnDefrag", false, FlagEffect.none("defragmentation does not block requests")),
         TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", true, FlagEffect.NO_BBOLT);

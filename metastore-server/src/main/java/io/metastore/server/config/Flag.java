@@ -78,13 +78,7 @@ public enum Flag {
             "",
             "URLs to listen on for HTTP only. If set, --listen-client-urls serves gRPC only."),
     MAX_SNAPSHOTS(MEMBER, UINT, "max-snapshots", "5", "Snapshot files to keep.", none("only the latest is kept")),
-    MAX_WALS(
-            MEMBER,
-            UINT,
-            "max-wals",
-            "5",
-            "WAL files to keep.",
-            none("the log is truncated after each snapshot")),
+    MAX_WALS(MEMBER, UINT, "max-wals", "5", "WAL files to keep.", none("the log is truncated after each snapshot")),
     MEMORY_MLOCK(
             MEMBER,
             BOOL,
@@ -98,19 +92,14 @@ public enum Flag {
             "quota-backend-bytes",
             "0",
             "Database size that raises the NOSPACE alarm; 0 means 2 GiB, a negative value disables the quota."),
-    BACKEND_BBOLT_FREELIST_TYPE(
-            MEMBER, TEXT, "backend-bbolt-freelist-type", "map", "bbolt freelist type.", NO_BBOLT),
+    BACKEND_BBOLT_FREELIST_TYPE(MEMBER, TEXT, "backend-bbolt-freelist-type", "map", "bbolt freelist type.", NO_BBOLT),
     BACKEND_BATCH_INTERVAL(
             MEMBER, DURATION, "backend-batch-interval", "", "Maximum time before a bbolt commit.", NO_BBOLT),
     BACKEND_BATCH_LIMIT(MEMBER, INT, "backend-batch-limit", "0", "Maximum operations per bbolt commit.", NO_BBOLT),
     MAX_TXN_OPS(MEMBER, UINT, "max-txn-ops", "128", "Maximum number of operations in a transaction."),
     MAX_REQUEST_BYTES(MEMBER, UINT, "max-request-bytes", "1572864", "Maximum request size in bytes."),
     MAX_CONCURRENT_STREAMS(
-            MEMBER,
-            UINT,
-            "max-concurrent-streams",
-            "4294967295",
-            "Maximum concurrent streams per client connection."),
+            MEMBER, UINT, "max-concurrent-streams", "4294967295", "Maximum concurrent streams per client connection."),
     GRPC_KEEPALIVE_MIN_TIME(
             MEMBER,
             DURATION,
@@ -174,15 +163,18 @@ public enum Flag {
             "new",
             "'new' or 'existing'; ignored once data exists."),
     INITIAL_CLUSTER_TOKEN(
-            CLUSTERING, TEXT, "initial-cluster-token", "etcd-cluster", "Token from which a new cluster derives its IDs."),
+            CLUSTERING,
+            TEXT,
+            "initial-cluster-token",
+            "etcd-cluster",
+            "Token from which a new cluster derives its IDs."),
     ADVERTISE_CLIENT_URLS(
             CLUSTERING,
             URLS,
             "advertise-client-urls",
             "http://localhost:2379",
             "This member's client URLs to advertise to clients."),
-    DISCOVERY_TOKEN(
-            CLUSTERING, TEXT, "discovery-token", "", "Cluster token for the discovery service.", NO_DISCOVERY),
+    DISCOVERY_TOKEN(CLUSTERING, TEXT, "discovery-token", "", "Cluster token for the discovery service.", NO_DISCOVERY),
     DISCOVERY_ENDPOINTS(CLUSTERING, LIST, "discovery-endpoints", "", "Endpoints of a discovery service.", NO_DISCOVERY),
     DISCOVERY_DIAL_TIMEOUT(
             CLUSTERING,
@@ -300,14 +292,17 @@ public enum Flag {
     AUTO_TLS(SECURITY, BOOL, "auto-tls", "false", "Generate a self-signed certificate for client URLs."),
     PEER_CERT_FILE(SECURITY, TEXT, "peer-cert-file", "", "Path to the TLS certificate for peer URLs."),
     PEER_KEY_FILE(SECURITY, TEXT, "peer-key-file", "", "Path to the TLS key for peer URLs."),
-    PEER_CLIENT_CERT_AUTH(
-            SECURITY, BOOL, "peer-client-cert-auth", "false", "Require and verify peer certificates."),
+    PEER_CLIENT_CERT_AUTH(SECURITY, BOOL, "peer-client-cert-auth", "false", "Require and verify peer certificates."),
     PEER_CLIENT_CERT_FILE(
             SECURITY, TEXT, "peer-client-cert-file", "", "Path to the certificate for outbound peer connections."),
     PEER_CLIENT_KEY_FILE(SECURITY, TEXT, "peer-client-key-file", "", "Path to the key for outbound peer connections."),
     PEER_TRUSTED_CA_FILE(SECURITY, TEXT, "peer-trusted-ca-file", "", "Path to the CA bundle that verifies peers."),
     PEER_CERT_ALLOWED_CN(
-            SECURITY, LIST, "peer-cert-allowed-cn", "", "Accept only peer certificates with one of these common names."),
+            SECURITY,
+            LIST,
+            "peer-cert-allowed-cn",
+            "",
+            "Accept only peer certificates with one of these common names."),
     PEER_CERT_ALLOWED_HOSTNAME(
             SECURITY,
             LIST,
@@ -331,8 +326,7 @@ public enum Flag {
             "simple",
             "'simple', or 'jwt' with its options: jwt,sign-method=RS256,pub-key=<file>,priv-key=<file>,ttl=<duration>."),
     BCRYPT_COST(AUTH, UINT, "bcrypt-cost", "10", "Cost of hashing passwords, 4 to 31; each step doubles the time."),
-    AUTH_TOKEN_TTL(
-            AUTH, UINT, "auth-token-ttl", "300", "Idle time in seconds after which a simple token expires."),
+    AUTH_TOKEN_TTL(AUTH, UINT, "auth-token-ttl", "300", "Idle time in seconds after which a simple token expires."),
 
     ENABLE_PPROF(
             MONITORING,
@@ -366,7 +360,12 @@ public enum Flag {
     ENABLE_DISTRIBUTED_TRACING(
             TRACING, BOOL, "enable-distributed-tracing", "false", "Send traces to a collector.", NO_TRACES),
     DISTRIBUTED_TRACING_ADDRESS(
-            TRACING, TEXT, "distributed-tracing-address", "localhost:4317", "Address of the trace collector.", NO_TRACES),
+            TRACING,
+            TEXT,
+            "distributed-tracing-address",
+            "localhost:4317",
+            "Address of the trace collector.",
+            NO_TRACES),
     DISTRIBUTED_TRACING_SERVICE_NAME(
             TRACING, TEXT, "distributed-tracing-service-name", "etcd", "Name of the service in traces.", NO_TRACES),
     DISTRIBUTED_TRACING_INSTANCE_ID(
@@ -374,7 +373,8 @@ public enum Flag {
     DISTRIBUTED_TRACING_SAMPLING_RATE(
             TRACING, INT, "distributed-tracing-sampling-rate", "0", "Samples per million spans.", NO_TRACES),
 
-    CORRUPT_CHECK_TIME(FEATURES, DURATION, "corrupt-check-time", "0s", "Interval of the corruption check; 0 disables it."),
+    CORRUPT_CHECK_TIME(
+            FEATURES, DURATION, "corrupt-check-time", "0s", "Interval of the corruption check; 0 disables it."),
     COMPACT_HASH_CHECK_TIME(
             FEATURES, DURATION, "compact-hash-check-time", "1m", "Interval of the CompactHashCheck feature."),
     COMPACTION_BATCH_LIMIT(
@@ -473,13 +473,10 @@ public enum Flag {
             "Rate limit in MiB per second for sending snapshots to peers; 0 is unlimited."),
     EVENT_LOOPS(METASTORE, UINT, "event-loops", "0", "Number of network threads; 0 means one per core."),
     GRPC_REFLECTION(METASTORE, BOOL, "enable-grpc-reflection", "false", "Serve gRPC server reflection."),
-    AUDIT_LOG(METASTORE, TEXT, "audit-log", "", "Path to the audit log (one JSON line per request); empty disables it."),
+    AUDIT_LOG(
+            METASTORE, TEXT, "audit-log", "", "Path to the audit log (one JSON line per request); empty disables it."),
     AUDIT_LOG_MAX_MEGABYTES(
-            METASTORE,
-            UINT,
-            "audit-log-max-megabytes",
-            "100",
-            "Size in MiB at which the audit log is rotated."),
+            METASTORE, UINT, "audit-log-max-megabytes", "100", "Size in MiB at which the audit log is rotated."),
     AUDIT_LOG_MAX_FILES(
             METASTORE, UINT, "audit-log-max-files", "10", "Number of rotated audit logs to keep; 0 keeps all."),
     MAX_CONNECTIONS_PER_ADDRESS(

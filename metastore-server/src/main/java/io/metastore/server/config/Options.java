@@ -121,8 +121,8 @@ public final class Options {
             }
         }
         PeerDoor.withoutEffect(this)
-                .forEach(flag ->
-                        warnings.add("--%s has no effect: --peer-auto-tls disables peer verification".formatted(flag.flagName())));
+                .forEach(flag -> warnings.add(
+                        "--%s has no effect: --peer-auto-tls disables peer verification".formatted(flag.flagName())));
         if (!ServerConfig.hasBcryptCost(this)) {
             warnings.add("use default bcrypt cost instead of the invalid given cost");
         }

@@ -194,10 +194,17 @@ public record ServerConfig(
 
     private static void checkTimeouts(Duration heartbeat, Duration election, List<String> problems) {
         if (election.compareTo(heartbeat.multipliedBy(5)) < 0) {
-            problems.add(String.format(Locale.ROOT, "--election-timeout[%dms] should be at least as 5 times as --heartbeat-interval[%dms]", election.toMillis(), heartbeat.toMillis()));
+            problems.add(String.format(
+                    Locale.ROOT,
+                    "--election-timeout[%dms] should be at least as 5 times as --heartbeat-interval[%dms]",
+                    election.toMillis(),
+                    heartbeat.toMillis()));
         }
         if (election.compareTo(MAX_ELECTION_TIMEOUT) > 0) {
-            problems.add(String.format(Locale.ROOT, "--election-timeout[%dms] is too long, and should be set less than 50000ms", election.toMillis()));
+            problems.add(String.format(
+                    Locale.ROOT,
+                    "--election-timeout[%dms] is too long, and should be set less than 50000ms",
+                    election.toMillis()));
         }
     }
 

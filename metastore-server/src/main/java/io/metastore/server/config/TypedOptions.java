@@ -20,8 +20,8 @@ record TypedOptions(Options options, List<String> problems) {
 
     Duration duration(Flag flag) {
         return GoDuration.parse(options.get(flag)).orElseGet(() -> {
-            problems.add("--%s: expected a non-negative duration, found %s"
-                    .formatted(flag.flagName(), options.get(flag)));
+            problems.add(
+                    "--%s: expected a non-negative duration, found %s".formatted(flag.flagName(), options.get(flag)));
             return Duration.ZERO;
         });
     }
@@ -45,7 +45,8 @@ record TypedOptions(Options options, List<String> problems) {
             if (number >= least && number <= most) {
                 return number;
             }
-            problems.add(String.format(Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, least, most));
+            problems.add(String.format(
+                    Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, least, most));
         } catch (NumberFormatException notANumber) {
             problems.add("--%s: not an integer: %s".formatted(flag.flagName(), text));
         }

@@ -184,7 +184,6 @@ final class StoreMetrics {
                 "etcd_debugging_mvcc_pending_events_total",
                 "Total number of pending events to be sent.",
                 hub::pendingEvents);
-        metrics.gauge(
-                "metastore_watch_pending_bytes", "Bytes of events queued for watch clients.", hub::pendingBytes);
+        metrics.gauge("metastore_watch_pending_bytes", "Bytes of events queued for watch clients.", hub::pendingBytes);
     }
 }

@@ -31,12 +31,12 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 
 /** One of each call that leads to a series of its own, to a server that is alone. */
-final class AllKindsOfCalls {
+public final class AllKindsOfCalls {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     private AllKindsOfCalls() {}
 
-    static void make(Channel channel, String endpoint) throws Exception {
+    public static void make(Channel channel, String endpoint) throws Exception {
         var kv = KVGrpc.newBlockingStub(channel);
         var maintenance = MaintenanceGrpc.newBlockingStub(channel);
         PutRequest put = PutRequest.newBuilder().setKey(KEY).build();

@@ -16,11 +16,10 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a real etcd shows, and what the documents say is not shown here. */
+/** etcd's metric families, and how docs/compatibility.md says that ours differ. */
 public final class EtcdMetrics {
-    private static final String SHOWN = "| series | here | shown by |";
-    private static final String ABSENT = "| absent | why |";
-    private static final String OWN = "| series not in etcd | tells | shown by |";
+    private static final String DIFFERENT = "| Metric | Difference |";
+    private static final String ABSENT = "| Absent metric | Reason |";
 
     private static final Pattern NAME = Pattern.compile("`([a-z_*{},]+)`");
 
@@ -53,34 +52,32 @@ public final class EtcdMetrics {
                 && !name.equals("etcd_network_known_peers");
     }
 
-    /** Names of docs/compatibility.md that are not here. */
+    /** The families documented as not exported. */
     static List<Pattern> absent() throws Exception {
-        return namesIn(ABSENT, "");
+        return namesIn(ABSENT);
     }
 
-    /** Names of docs/compatibility.md that are here. */
-    static List<Pattern> shown() throws Exception {
-        return namesIn(SHOWN, "");
+    /** The families documented as having a different meaning. */
+    static List<Pattern> different() throws Exception {
+        return namesIn(DIFFERENT);
     }
 
-    /** Names of docs/compatibility.md that no etcd has. */
-    static List<Pattern> own() throws Exception {
-        return namesIn(OWN, "");
+    /** All other families of etcd. */
+    static Set<String> same() throws Exception {
+        Set<String> names = new TreeSet<>(families().keySet());
+        absent().forEach(pattern -> names.removeIf(pattern.asMatchPredicate()));
+        different().forEach(pattern -> names.removeIf(pattern.asMatchPredicate()));
+        return names;
     }
 
-    /** Names of docs/compatibility.md that it says to be the same. */
-    static List<Pattern> same() throws Exception {
-        return namesIn(SHOWN, "same");
-    }
-
-    /** In these names a star stands for anything, and braces for one of what is between them. */
-    private static List<Pattern> namesIn(String table, String saidOfThem) throws Exception {
+    /** Reads the first column of a table, whose names use shell wildcards and braces. */
+    private static List<Pattern> namesIn(String table) throws Exception {
         List<Pattern> names = new ArrayList<>();
         boolean inTable = false;
         for (String line : Files.readAllLines(Path.of("../docs/compatibility.md"))) {
             inTable = line.equals(table) || (inTable && line.startsWith("|"));
             int end = line.indexOf(" | ");
-            if (inTable && line.startsWith("| `") && line.startsWith(saidOfThem, end + " | ".length())) {
+            if (inTable && line.startsWith("| `")) {
                 Matcher name = NAME.matcher(line.substring(0, end));
                 while (name.find()) {
                     names.add(Pattern.compile(name.group(1)

@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -85,29 +84,16 @@ class EtcdMetricsTest {
     }
 
     @Test
-    void theDocumentsNameEachFamilyOnceAndNoOther() throws Exception {
-        List<Pattern> named = new ArrayList<>(EtcdMetrics.shown());
+    void documentedDifferencesNameEtcdFamiliesAtMostOnce() throws Exception {
+        List<Pattern> named = new ArrayList<>(EtcdMetrics.different());
         named.addAll(EtcdMetrics.absent());
 
         assertThat(EtcdMetrics.absent()).isNotEmpty();
         assertThat(EtcdMetrics.families().keySet()).allSatisfy(family -> assertThat(named)
                 .filteredOn(name -> name.matcher(family).matches())
-                .hasSize(1));
+                .hasSizeLessThan(2));
         assertThat(named).allSatisfy(name -> assertThat(EtcdMetrics.families().keySet())
                 .anyMatch(family -> name.matcher(family).matches()));
-    }
-
-    @Test
-    void theDocumentsNameWhatIsNotInEtcd() throws Exception {
-        List<Pattern> named = EtcdMetrics.own();
-        Set<String> served = Scrape.of(endpoint()).families().keySet();
-
-        assertThat(served)
-                .filteredOn(family -> family.startsWith("metastore_"))
-                .isNotEmpty()
-                .allMatch(family ->
-                        named.stream().anyMatch(name -> name.matcher(family).matches()));
-        assertThat(named).allMatch(name -> served.stream().anyMatch(name.asMatchPredicate()));
     }
 
     @Test

@@ -17,8 +17,8 @@ import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
@@ -71,16 +71,14 @@ class MetricsIT {
     }
 
     private static Map<String, Double> same(Scrape scrape) throws Exception {
-        List<Pattern> names = EtcdMetrics.same();
+        Set<String> names = EtcdMetrics.same();
         Map<String, Double> same = new TreeMap<>();
         scrape.samples().forEach((series, value) -> {
             String name = series.replaceAll("\\{.*", "");
             String family = name.replaceAll("_count$", "");
             // Which methods are told before they are called differs.
             boolean isNotCalled = name.startsWith("grpc_") && value == 0;
-            if (!OWN.matcher(name).matches()
-                    && !isNotCalled
-                    && names.stream().anyMatch(each -> each.matcher(family).matches())) {
+            if (!OWN.matcher(name).matches() && !isNotCalled && names.contains(family)) {
                 same.put(series, value);
             }
         });

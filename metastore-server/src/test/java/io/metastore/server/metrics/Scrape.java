@@ -34,6 +34,7 @@ public final class Scrape {
 
     private final Map<String, Family> families = new TreeMap<>();
     private final Map<String, Double> samples = new TreeMap<>();
+    private final Map<String, String> help = new TreeMap<>();
 
     private Scrape() {}
 
@@ -49,7 +50,7 @@ public final class Scrape {
         return parse(response.body());
     }
 
-    static Scrape parse(String text) {
+    public static Scrape parse(String text) {
         Scrape scrape = new Scrape();
         text.lines().forEach(scrape::read);
         return scrape;
@@ -64,6 +65,8 @@ public final class Scrape {
             return;
         }
         if (line.startsWith("# HELP ")) {
+            String[] fields = line.split(" ", 4);
+            help.put(fields[2], fields[3]);
             return;
         }
         Matcher sample = SAMPLE.matcher(line);
@@ -100,6 +103,10 @@ public final class Scrape {
 
     public Map<String, Family> families() {
         return families;
+    }
+
+    public String help(String family) {
+        return help.get(family);
     }
 
     /** Values by series, with labels. */

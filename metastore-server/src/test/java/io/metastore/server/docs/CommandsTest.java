@@ -1,0 +1,78 @@
+package io.metastore.server.docs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(60)
+class CommandsTest {
+    private static final CommandChecker CHECKER = new CommandChecker();
+
+    @Test
+    void documentedCommandsAreValid() {
+        assertThat(Page.current().stream().flatMap(page -> Stream.concat(page.blocks("sh"), page.inlineCode())
+                        .flatMap(CHECKER::invalidCommands)
+                        .map(command -> page + ": " + command)))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "A=b .ci/no-such-script",
+                "bin/no-such-launcher",
+                "--no-such-flag=1",
+                "true && bin/metastore --name=a \\\n --no-such-flag",
+                "bin/metastore --max-txn-ops=many",
+                "metastore no-such-command",
+                "metastore snapshot load x",
+                "metastore stats hot-keys --depth=1",
+                "metastore-bench no-such-command",
+                "mvn -Pfast,nosuch verify",
+                "mvn -pl metastore-nosuch",
+                "mvn -Dno.such=1",
+                "mvn -Dit.test=NoSuchIT"
+            })
+    void detectsInvalidCommand(String command) {
+        assertThat(CHECKER.invalidCommands(command)).hasSize(1);
+    }
+
+    @Test
+    void shellBlocksParse() throws Exception {
+        for (Page page : Page.current()) {
+            String script = CommandChecker.withoutPlaceholders(page.blocks("sh").collect(Collectors.joining()));
+            Process shell = new ProcessBuilder("sh", "-n", "-c", "--", script)
+                    .redirectErrorStream(true)
+                    .start();
+            String errors = new String(shell.getInputStream().readAllBytes(), UTF_8);
+
+            assertThat(shell.waitFor()).as("%s: %s", page, errors).isZero();
+        }
+    }
+
+    /** The script needs root, so a renamed heading would otherwise go unnoticed. */
+    @Test
+    void blocksThatTryOperationsRunsExist() {
+        String manual = Repository.read(Repository.files("docs/operations", ".md").stream());
+        List<String> sections = List.of(manual.split("(?m)^#+ "));
+        String script = Repository.read(Repository.ROOT.resolve(".ci/try-operations"));
+
+        assertThat(Pattern.compile("(?:block|as_written) '([^']+)' (\\d)")
+                        .matcher(script)
+                        .results())
+                .isNotEmpty()
+                .allSatisfy(use -> assertThat(sections)
+                        .as(use.group())
+                        .filteredOn(section -> section.startsWith(use.group(1) + "\n"))
+                        .singleElement()
+                        .matches(section -> section.split("```sh", -1).length > Integer.parseInt(use.group(2))));
+    }
+}

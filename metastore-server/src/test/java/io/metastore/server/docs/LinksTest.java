@@ -1,0 +1,58 @@
+package io.metastore.server.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class LinksTest {
+    @Test
+    void linksAndAnchorsResolve() {
+        assertThat(Page.all().stream().flatMap(page -> brokenLinks(page).map(link -> page + ": " + link)))
+                .isEmpty();
+    }
+
+    @Test
+    void detectsMissingFilesAndAnchors(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(
+                directory.resolve("a.md"),
+                "# The `x` flag\n[ok](#the-x-flag) [ok](a.md#the-x-flag) [bad](#y) [bad](b.md) ![bad](c.png)");
+
+        assertThat(brokenLinks(Page.read(file))).containsExactly("#y", "b.md", "c.png");
+    }
+
+    @Test
+    void separatesInlineCodeFromBlocks() {
+        Page page = new Page(Path.of("a.md"), "`a\nb`\n```sh\n# `c`\n```\n`d`");
+
+        assertThat(page.inlineCode()).containsExactly("a b", "d");
+        assertThat(page.blocks("sh")).containsExactly("# `c`\n");
+        assertThat(page.anchors()).isEmpty();
+    }
+
+    @Test
+    void readmeLinksEveryPageOrItsDirectory() {
+        List<Path> linked = Page.read(Repository.ROOT.resolve("README.md"))
+                .links()
+                .map(Repository.ROOT::resolve)
+                .toList();
+
+        assertThat(Repository.files("docs", ".md"))
+                .allMatch(file -> linked.contains(file) || linked.contains(file.getParent()));
+    }
+
+    private static Stream<String> brokenLinks(Page page) {
+        return page.links().filter(link -> !link.contains("://")).filter(link -> {
+            String[] parts = link.split("#", 2);
+            Path target = parts[0].isEmpty() ? page.file() : page.file().resolveSibling(parts[0]);
+            return !Files.exists(target)
+                    || (parts.length == 2 && !Page.read(target).anchors().contains(parts[1]));
+        });
+    }
+}

@@ -1,0 +1,54 @@
+package io.metastore.server.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+@Tag("member")
+class ReadmeSnippetTest {
+    private static final String PROGRAM = """
+            import com.google.protobuf.ByteString;
+            import io.grpc.ManagedChannel;
+            import io.metastore.api.rpc.*;
+            import io.metastore.server.MetaStoreServer;
+            import java.nio.file.Path;
+
+            class Example {
+                public static void main(String[] args) throws Exception {
+                    %s
+                }
+            }
+            """;
+
+    /** Uses its own JVM, because the snippet writes to the working directory and to standard output. */
+    @Test
+    void embeddingSnippetCompilesAndReadsItsWrite(@TempDir Path directory) throws Exception {
+        String snippet = Page.read(Repository.ROOT.resolve("README.md"))
+                .blocks("java")
+                .findFirst()
+                .orElseThrow();
+        Files.writeString(directory.resolve("Example.java"), PROGRAM.formatted(snippet));
+        Path output = directory.resolve("output");
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
+        Process example = new ProcessBuilder(
+                        java, "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"), "Example.java")
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            int exitCode = example.waitFor();
+            assertThat(exitCode).as(Files.readString(output)).isZero();
+            assertThat(Files.readAllLines(output)).contains("hello");
+        } finally {
+            example.destroyForcibly();
+        }
+    }
+}

@@ -82,7 +82,7 @@ final class JraftLogStorage implements LogStorage {
         List<ConfigurationEntry> found = new ArrayList<>();
         for (long index : log.markedIndexes()) {
             LogEntry entry = getEntry(index);
-            if (entry == null) {
+            if (entry == null || entry instanceof UnreadableEntry) {
                 return false;
             }
             if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
@@ -133,15 +133,14 @@ final class JraftLogStorage implements LogStorage {
             return found == null ? null : decode(index, found);
         } catch (IOException | RuntimeException e) {
             fatal.report("entry %d of the raft log cannot be read".formatted(index), e);
-            return null;
+            return new UnreadableEntry(index, log.termAt(index), e);
         }
     }
 
     @Override
     @Deprecated
     public long getTerm(long index) {
-        LogEntry entry = getEntry(index);
-        return entry == null ? 0 : entry.getId().getTerm();
+        return log.termAt(index);
     }
 
     @Override

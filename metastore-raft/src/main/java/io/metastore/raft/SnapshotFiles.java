@@ -207,6 +207,7 @@ final class SnapshotFiles {
         try {
             Path snapshot = Path.of(reader.getPath());
             SnapshotManifest manifest = SnapshotManifest.read(snapshot);
+            MetaChecksum.verify(snapshot, manifest);
             boolean newer = manifest.index() > machine.appliedIndex();
             manifest.verify(snapshot, STATE, newer);
             if (newer) {

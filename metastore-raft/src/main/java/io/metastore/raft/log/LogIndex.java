@@ -1,5 +1,8 @@
 package io.metastore.raft.log;
 
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.NavigableMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -15,6 +18,9 @@ final class LogIndex {
 
     /** Indexes of live entries that are not {@link LogRecord#DATA}, ascending. */
     private final Deque<Long> marked = new ArrayDeque<>();
+
+    /** The term of each run of entries, by the index at which the run starts. */
+    private final NavigableMap<Long, Long> terms = new TreeMap<>();
 
     private long first = 1;
     private long last;
@@ -68,9 +74,18 @@ final class LogIndex {
         return bytes;
     }
 
-    void append(Segment segment, int offset, byte kind) {
+    /** 0 if the log does not contain the entry. */
+    long termAt(long index) {
+        Map.Entry<Long, Long> run = index < first || index > last ? null : terms.floorEntry(index);
+        return run == null ? 0 : run.getValue();
+    }
+
+    void append(Segment segment, int offset, long term, byte kind, int checksum) {
         last++;
-        segment.add(last, offset);
+        segment.add(last, offset, checksum);
+        if (terms.isEmpty() || terms.lastEntry().getValue() != term) {
+            terms.put(last, term);
+        }
         if (kind != LogRecord.DATA) {
             marked.addLast(last);
         }
@@ -83,11 +98,16 @@ final class LogIndex {
         while (!marked.isEmpty() && marked.getLast() > lastKept) {
             marked.removeLast();
         }
+        terms.tailMap(lastKept, false).clear();
         last = lastKept;
     }
 
     void truncatePrefix(long firstKept) {
         first = firstKept;
+        Long firstRun = terms.floorKey(firstKept);
+        if (firstRun != null) {
+            terms.headMap(firstRun).clear();
+        }
         while (!marked.isEmpty() && marked.getFirst() < firstKept) {
             marked.removeFirst();
         }

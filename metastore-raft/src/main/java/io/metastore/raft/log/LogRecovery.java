@@ -262,7 +262,8 @@ final class LogRecovery {
                     segment,
                     position,
                     "too short for its records");
-            index.append(segment, (int) (position + (at - start)), kind);
+            int checksum = Frame.crc(buffer, at, LogRecord.HEADER_BYTES + length);
+            index.append(segment, (int) (position + (at - start)), buffer.getLong(at), kind, checksum);
             at += LogRecord.HEADER_BYTES + length;
         }
         require(at == end, segment, position, "longer than its records");

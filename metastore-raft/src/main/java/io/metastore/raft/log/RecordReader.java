@@ -1,9 +1,10 @@
 package io.metastore.raft.log;
 
+import java.util.zip.CRC32C;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads single records, ahead of those who ask for one after the other. Any thread. */
+/** Reads single records, with read-ahead, and verifies the checksum of each. Thread-safe. */
 final class RecordReader {
 
     private static final int WINDOW_BYTES = 128 << 10;
@@ -11,7 +12,8 @@ final class RecordReader {
     private final Object lock = new Object();
     private final Window window = new Window(WINDOW_BYTES);
 
-    LogRecord read(Segment segment, int position) throws IOException {
+    LogRecord read(Segment segment, long index) throws IOException {
+        int position = segment.offsetOf(index);
         synchronized (lock) {
             int at = window.load(segment, position, LogRecord.HEADER_BYTES, segment.end);
             ByteBuffer source = window.buffer();
@@ -19,6 +21,9 @@ final class RecordReader {
             long checksum = source.getLong(at + Long.BYTES);
             byte kind = source.get(at + 2 * Long.BYTES);
             int length = source.getInt(at + 2 * Long.BYTES + Byte.BYTES);
+            if (length < 0 || length > segment.limitOf(index) - position - LogRecord.HEADER_BYTES) {
+                throw new LogDamagedException(segment.file, position, "invalid length in entry " + index);
+            }
             int dataAt = at + LogRecord.HEADER_BYTES;
             ByteBuffer data = ByteBuffer.allocate(length);
             if (length <= window.available(dataAt)) {
@@ -26,6 +31,12 @@ final class RecordReader {
             } else {
                 segment.read(data, position + LogRecord.HEADER_BYTES);
                 data.flip();
+            }
+            CRC32C crc = new CRC32C();
+            crc.update(source.slice(at, LogRecord.HEADER_BYTES));
+            crc.update(data.array());
+            if ((int) crc.getValue() != segment.checksumOf(index)) {
+                throw new LogDamagedException(segment.file, position, "checksum mismatch in entry " + index);
             }
             return new LogRecord(term, kind, checksum, data);
         }

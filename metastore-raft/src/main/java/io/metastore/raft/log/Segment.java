@@ -51,6 +51,12 @@ final class Segment implements AutoCloseable {
     private int entries;
     private int[] offsets = new int[INITIAL_ENTRIES];
 
+    /**
+     * CRC32C of each record, computed when it is appended or when recovery has verified its frame. The file has checksums
+     * only for whole frames, which can be several MiB.
+     */
+    private int[] checksums = new int[INITIAL_ENTRIES];
+
     private Segment(Path file, long id, long incarnation, long size) {
         this.file = file;
         this.id = id;
@@ -155,6 +161,15 @@ final class Segment implements AutoCloseable {
         return offsets[(int) (index - firstIndex)];
     }
 
+    int checksumOf(long index) {
+        return checksums[(int) (index - firstIndex)];
+    }
+
+    /** An upper bound for the offset at which the record of a live entry ends. */
+    long limitOf(long index) {
+        return index < lastIndex() ? offsetOf(index + 1) : end;
+    }
+
     /** From the first live entry above {@code index} to the end of what is written. */
     long bytesAfter(long index) {
         if (entries == 0 || index >= lastIndex()) {
@@ -163,14 +178,16 @@ final class Segment implements AutoCloseable {
         return end - offsetOf(Math.max(index + 1, firstIndex));
     }
 
-    void add(long index, int offset) {
+    void add(long index, int offset, int checksum) {
         if (entries == 0) {
             firstIndex = index;
         }
         assert index == firstIndex + entries : index + " after " + lastIndex();
         if (entries == offsets.length) {
             offsets = Arrays.copyOf(offsets, offsets.length * 2);
+            checksums = Arrays.copyOf(checksums, offsets.length);
         }
+        checksums[entries] = checksum;
         offsets[entries++] = offset;
     }
 

@@ -149,8 +149,7 @@ public final class SegmentedLog implements AutoCloseable {
         if (spare != null) {
             supply.offer(spare);
         }
-        LogRecord last = read(index.last());
-        lastTerm = last == null ? 0 : last.term();
+        lastTerm = termAt(index.last());
         recovered.rewriteLastFrame(disk);
         if (active.end == Segment.HEADER_BYTES) {
             control(Frame.Type.START, index.last() + 1);
@@ -207,7 +206,21 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    /** The entry at {@code wanted}, null if it is before the first or after the last. */
+    /** Term of the entry at {@code wanted}, or 0 if the log does not contain it. Does not read the disk. */
+    public long termAt(long wanted) {
+        readLock.lock();
+        try {
+            return index.termAt(wanted);
+        } finally {
+            readLock.unlock();
+        }
+    }
+
+    /**
+     * The entry at {@code wanted}, null if it is before the first or after the last.
+     *
+     * @throws LogDamagedException if the record on disk is corrupt
+     */
     public @Nullable LogRecord read(long wanted) throws IOException {
         readLock.lock();
         try {
@@ -215,7 +228,7 @@ public final class SegmentedLog implements AutoCloseable {
                 throw new IOException("the log is closed");
             }
             Segment segment = index.find(wanted);
-            return segment == null ? null : reader.read(segment, segment.offsetOf(wanted));
+            return segment == null ? null : reader.read(segment, wanted);
         } finally {
             readLock.unlock();
         }
@@ -246,7 +259,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    private boolean isDurable(long index, long term) throws IOException {
+    private boolean isDurable(long index, long term) {
         // In this order: the term is written first.
         long newest = lastTerm;
         if (newest < term || durable.lastIndex() < index) {
@@ -256,8 +269,7 @@ public final class SegmentedLog implements AutoCloseable {
             return true;
         }
         // A leader without a majority may have left another entry there, of an older term or a newer one.
-        LogRecord there = read(index);
-        return there == null ? index < firstIndex() : there.term() == term;
+        return termAt(index) == term || index < firstIndex();
     }
 
     /** For how long what is being written has taken; 0 if nothing is. */
@@ -307,18 +319,19 @@ public final class SegmentedLog implements AutoCloseable {
         makeRoom(Frame.sizeOf(payloadBytes));
         List<LogRecord> batch = records.subList(from, to);
         Frame frame = buffer.put(index.last() + 1, batch, payloadBytes);
-        int position = (int) active.end + Frame.HEADER_BYTES;
+        int frameOffset = (int) active.end;
         active.write(frame, buffer.bytes(), disk);
-        appended(batch, position);
+        appended(batch, frameOffset);
         return to;
     }
 
-    private void appended(List<LogRecord> batch, int position) {
+    private void appended(List<LogRecord> batch, int frameOffset) {
         writeLock.lock();
         try {
-            int at = position;
+            int at = Frame.HEADER_BYTES;
             for (LogRecord written : batch) {
-                index.append(active, at, written.kind());
+                int checksum = Frame.crc(buffer.bytes(), at, written.encodedBytes());
+                index.append(active, frameOffset + at, written.term(), written.kind(), checksum);
                 at += written.encodedBytes();
             }
         } finally {
@@ -378,8 +391,7 @@ public final class SegmentedLog implements AutoCloseable {
             }
             control(Frame.Type.TRUNCATE_SUFFIX, lastKept);
             update(() -> index.truncateSuffix(lastKept));
-            LogRecord last = read(lastKept);
-            lastTerm = last == null ? 0 : last.term();
+            lastTerm = termAt(lastKept);
         });
     }
 

@@ -27,6 +27,10 @@ final class Directories {
         return dir.resolve("log");
     }
 
+    static Path highWaterMark(Path dir) {
+        return dir.resolve("high-water-mark");
+    }
+
     static Path meta(Path dir) {
         return dir.resolve("meta");
     }

@@ -90,7 +90,8 @@ public final class RaftNode implements AutoCloseable {
                     config.segmentBytes(),
                     Math.min(config.segmentBytes(), FIRST_SEGMENT_BYTES),
                     config.fsync(),
-                    observer);
+                    observer,
+                    Directories.highWaterMark(config.dir()));
             segments = SegmentedLog.open(Directories.log(config.dir()), options, checks.hasHistory());
             checks.run(segments);
             RaftNode started = new RaftNode(config, machine, handler, lock, segments, checks.snapshotIndex(), observer);

@@ -1,5 +1,7 @@
 package io.metastore.raft.log;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
 /**
  * How the log lies on disk.
  *
@@ -7,8 +9,10 @@ package io.metastore.raft.log;
  * @param firstSegmentBytes size of the first one, small so that a new member starts at once
  * @param fsync false never forces anything to the device: only for tests that show what then is lost
  * @param observer told how long each write and sync of records took
+ * @param highWaterMark a file outside the log directory that records the durable end of the log, so that an older copy of
+ *     the directory is refused; null for none
  */
-public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync, LogObserver observer) {
+public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync, LogObserver observer, @Nullable Path highWaterMark) {
 
     public static final LogOptions DEFAULT = new LogOptions(64 << 20, 8 << 20, true);
 
@@ -16,6 +20,10 @@ public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync,
 
     public LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync) {
         this(segmentBytes, firstSegmentBytes, fsync, LogObserver.NONE);
+    }
+
+    public LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync, LogObserver observer) {
+        this(segmentBytes, firstSegmentBytes, fsync, observer, null);
     }
 
     public LogOptions {
@@ -26,6 +34,10 @@ public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync,
     }
 
     public LogOptions withFsync(boolean enabled) {
-        return new LogOptions(segmentBytes, firstSegmentBytes, enabled, observer);
+        return new LogOptions(segmentBytes, firstSegmentBytes, enabled, observer, highWaterMark);
+    }
+
+    public LogOptions withHighWaterMark(Path file) {
+        return new LogOptions(segmentBytes, firstSegmentBytes, fsync, observer, file);
     }
 }

@@ -40,6 +40,7 @@ public final class SegmentedLog implements AutoCloseable {
     private final ScheduledExecutorService background;
     private final SegmentSupply supply;
     private final StableMark stableMark;
+    private @Nullable HighWaterMark highWaterMark;
 
     /** Guards the index; held to write it, not to write the file. */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
@@ -103,7 +104,7 @@ public final class SegmentedLog implements AutoCloseable {
         StableMark mark = null;
         LogRecovery recovery = new LogRecovery(dir);
         try {
-            mark = StableMark.open(dir);
+            mark = StableMark.open(dir.resolve(StableMark.FILE_NAME));
             SegmentSupply supply = new SegmentSupply(dir, disk, background);
             if (!recovery.run()) {
                 if (mustExist || mark.position() != null) {
@@ -115,6 +116,9 @@ public final class SegmentedLog implements AutoCloseable {
             supply.deleteLeftovers();
             SegmentedLog opened = new SegmentedLog(options, disk, background, supply, mark, recovery);
             opened.requireNotBehind(mark.position());
+            if (options.highWaterMark() != null) {
+                HighWaterMark.verify(options.highWaterMark(), dir, opened.durable);
+            }
             opened.begin(recovery);
             return opened;
         } catch (IOException | RuntimeException e) {
@@ -161,6 +165,9 @@ public final class SegmentedLog implements AutoCloseable {
         if (options.fsync()) {
             var unused = background.scheduleWithFixedDelay(
                     this::noteStable, STABLE_MARK_PERIOD_MILLIS, STABLE_MARK_PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+            if (options.highWaterMark() != null) {
+                highWaterMark = HighWaterMark.start(options.highWaterMark(), disk, () -> durable);
+            }
         }
     }
 
@@ -549,6 +556,9 @@ public final class SegmentedLog implements AutoCloseable {
         } catch (InterruptedException e) {
             background.shutdownNow();
             Thread.currentThread().interrupt();
+        }
+        if (highWaterMark != null) {
+            highWaterMark.close();
         }
         supply.close();
         if (healthy && options.fsync()) {

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A note beside the segments of how far the log was durable at some time: the log may be longer, never shorter.
+ * A file that records how far the log was durable at some time: the log may be longer, never shorter.
  *
  * <p>Two slots are written in turn, so that a torn write leaves the older note.
  */
@@ -36,8 +36,8 @@ final class StableMark implements AutoCloseable {
         this.channel = channel;
     }
 
-    static StableMark open(Path dir) throws IOException {
-        StableMark mark = new StableMark(Disk.openOrCreate(dir.resolve(FILE_NAME)));
+    static StableMark open(Path file) throws IOException {
+        StableMark mark = new StableMark(Disk.openOrCreate(file));
         mark.readSlot(0);
         mark.readSlot(1);
         return mark;
@@ -77,7 +77,7 @@ final class StableMark implements AutoCloseable {
     }
 
     void force(Disk disk) throws IOException {
-        disk.forceWithMetadata(channel);
+        disk.force(channel);
     }
 
     @Override

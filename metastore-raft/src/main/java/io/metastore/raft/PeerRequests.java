@@ -47,7 +47,6 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
     private final ScheduledExecutorService timer;
     private final Map<String, RpcProcessor<? extends Message>> processors;
     private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
-    private final AtomicBoolean leaderCalled = new AtomicBoolean();
 
     /**
      * @param reads decides whether a read of another member needs a round; see {@link QuorumOfTwo}
@@ -98,9 +97,6 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
         }
         try {
             Message request = known.parseRequest(body);
-            if (request instanceof AppendEntriesRequest) {
-                leaderCalled.set(true);
-            }
             PeerConnection connection = connections.computeIfAbsent(from, this::connectionOf);
             Consumer<Message> observing =
                     request instanceof AppendEntriesRequest ? connection.backpressure::answered : observing(request);
@@ -142,11 +138,6 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
         } catch (IllegalStateException stoppedMeanwhile) {
             return false;
         }
-    }
-
-    /** Whether a leader has called since this was last asked. */
-    boolean hasLeaderCalled() {
-        return leaderCalled.getAndSet(false);
     }
 
     private Executor executorFor(Message request, PeerConnection connection) {

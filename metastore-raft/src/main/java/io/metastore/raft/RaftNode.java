@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.EnumOutter;
@@ -53,7 +54,7 @@ public final class RaftNode implements AutoCloseable {
     private final Standing standing;
     private final PeerRequests peerRequests;
     private final AutoCloseable listening;
-    private final NodeImpl node;
+    private final PatchedNode node;
     private final Reconfiguration reconfiguration;
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
@@ -134,7 +135,7 @@ public final class RaftNode implements AutoCloseable {
         logStorage = new JraftLogStorage(segments, self, fatal);
         standing = new Standing(fatal, logStorage::isSoleVoter);
         threads = new RaftThreads(config.memberId(), fatal);
-        node = new NodeImpl(config.group(), self);
+        node = new PatchedNode(config.group(), self);
         reconfiguration = new Reconfiguration(node, standing, config.memberId());
         QuorumRounds rounds = new QuorumRounds(node, config.group(), standing, progress, threads.timer());
         reads = new ReadBarrier(
@@ -197,7 +198,6 @@ public final class RaftNode implements AutoCloseable {
             }
             throw failure;
         }
-        everyElectionTimeout(new LateVote(node, standing, peerRequests::hasLeaderCalled, threads::onSnapshotThread));
         long diskPatience = DISK_PATIENCE * config.electionTimeout().toNanos();
         everyElectionTimeout(
                 new HungDisk(node, standing, segments, diskPatience, reconfiguration::handOver, threads::onOwnThread));
@@ -266,6 +266,12 @@ public final class RaftNode implements AutoCloseable {
         return reconfiguration.members();
     }
 
+    /** Whether {@code member} is a voter in the latest configuration, and that configuration is final and committed. */
+    public boolean isCommittedVoter(long member) {
+        ConfigurationEntry latest = node.latestConfiguration();
+        return latest.isStable() && latest.contains(PeerIds.of(member)) && latest.getId().getIndex() <= committedIndex();
+    }
+
     /**
      * Changes who takes part; on the leader, one change at a time. A new voter is first brought up to date. Fails if it is
      * refused, comes to nothing, or nobody knows. Of two members the leader does not leave: the other is to lead, and to be
@@ -329,7 +335,7 @@ public final class RaftNode implements AutoCloseable {
 
     /** Once the member has failed or stopped, what it had applied by then; as those below. */
     public long committedIndex() {
-        return whileActive(node::getLastCommittedIndex);
+        return whileActive(node::commitIndex);
     }
 
     public long appliedIndex() {
@@ -397,7 +403,7 @@ public final class RaftNode implements AutoCloseable {
         // Not here: jraft may hold locks. It steps down and takes part in nothing any more.
         var error = new com.alipay.sofa.jraft.error.RaftException(
                 EnumOutter.ErrorType.ERROR_TYPE_STATE_MACHINE, RaftError.ESTATEMACHINE, "the member has failed");
-        threads.onSnapshotThread(() -> node.onError(error));
+        threads.onOwnThread(() -> node.onError(error));
     }
 
     /** Stops the member; waits for its threads, but not for ever. */

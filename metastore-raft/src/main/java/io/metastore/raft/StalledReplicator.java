@@ -1,5 +1,8 @@
 package io.metastore.raft;
 
+import static io.metastore.raft.JraftInternals.unsupported;
+import static io.metastore.raft.JraftInternals.method;
+import static io.metastore.raft.JraftInternals.field;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
@@ -53,19 +56,10 @@ final class StalledReplicator implements Runnable {
             blockTimer = field(Replicator.class, "blockTimer");
             waitId = field(Replicator.class, "waitId");
             state = field(Replicator.class, "state");
-            block = opened(Replicator.class.getDeclaredMethod("block", long.class, int.class));
+            block = method(Replicator.class, "block", long.class, int.class);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of jraft-core is not supported: " + e, e);
+            throw unsupported(e);
         }
-    }
-
-    private static Field field(Class<?> of, String name) throws NoSuchFieldException {
-        return opened(of.getDeclaredField(name));
-    }
-
-    private static <T extends AccessibleObject> T opened(T member) {
-        member.setAccessible(true);
-        return member;
     }
 
     /** Once in an election timeout. The timer thread. */

@@ -191,7 +191,7 @@ public final class Membership {
             return refused(refusal);
         }
         return agreed(new Command.PromoteMember(id))
-                .thenCompose(done -> until(() -> raft.members().voters().contains(id)));
+                .thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
     }
 
     private boolean isReady(long learner) {

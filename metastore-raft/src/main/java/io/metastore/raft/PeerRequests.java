@@ -1,5 +1,7 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
+import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.Connection;
@@ -74,6 +76,7 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
                 names.factory("raft-peer"));
         executor.allowCoreThreadTimeOut(true);
         processors = Map.of(
+"AppendEntries", new UnorderedResponses(executor),
                 "RequestVote",
                 new RequestVoteRequestProcessor(executor),
                 "ReadIndex",
@@ -113,9 +116,9 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
                             .setSuccess(true)
                             .build());
                 } else if (request instanceof ReadIndexRequest read) {
-                    process(method, connection, context, reads.apply(read));
+                    process(method, context, reads.apply(read));
                 } else {
-                    process(method, connection, context, request);
+                    process(method, context, request);
                 }
             });
         } catch (InvalidProtocolBufferException | RejectedExecutionException e) {
@@ -187,14 +190,13 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
         return new PeerConnection(
                 from,
                 new SerialExecutor(executor, MAX_QUEUED),
-                new AppendEntriesRequestProcessor(executor),
                 new EntryBackpressure(node));
     }
 
     @SuppressWarnings("unchecked")
-    private void process(String method, PeerConnection connection, RpcContext context, Message request) {
+    private void process(String method, RpcContext context, Message request) {
         RpcProcessor<? extends Message> processor =
-                request instanceof AppendEntriesRequest ? connection.appendEntries : processors.get(method);
+                processors.get(method);
         if (processor != null) {
             ((RpcProcessor<Message>) processor).handleRequest(context, request);
         }
@@ -202,21 +204,12 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
 
     @Override
     public void disconnected(String from) {
-        PeerConnection connection = connections.remove(from);
-        if (connection != null) {
-            try {
-                // After what came before, and not on the thread of the member that has gone.
-                connection.inOrder.execute(() -> connection.appendEntries.onClosed(from, connection));
-            } catch (RejectedExecutionException e) {
-                connection.appendEntries.onClosed(from, connection);
-            }
-        }
+        connections.remove(from);
     }
 
     @Override
     public void close() {
         executor.shutdown();
-        connections.values().forEach(connection -> connection.appendEntries.destroy());
         connections.clear();
     }
 
@@ -229,7 +222,7 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
 
         @Override
         public Connection getConnection() {
-            return connection;
+            throw new UnsupportedOperationException("the transport does not expose its connections");
         }
 
         @Override
@@ -238,48 +231,21 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
         }
     }
 
-    private static final class PeerConnection implements Connection {
+    private record PeerConnection(String from, Executor inOrder, EntryBackpressure backpressure) {}
 
-        private final String from;
-        private final Executor inOrder;
-        /**
-         * Of this connection alone. jraft numbers the calls of a leader, on whichever they come, and answers in that
-         * order: what an old one still has to answer would take a number of the new one, whose answers never leave.
-         */
-        private final AppendEntriesRequestProcessor appendEntries;
+    /**
+     * Sends each AppendEntries response as soon as it is ready; the leader's replicator restores the order. jraft's processor
+     * queues responses in request order, and drops them all when too many wait for a slow disk.
+     */
+    private static final class UnorderedResponses extends AppendEntriesRequestProcessor {
 
-        private final EntryBackpressure backpressure;
-        private final Map<String, Object> attributes = new ConcurrentHashMap<>();
-
-        PeerConnection(
-                String from,
-                Executor inOrder,
-                AppendEntriesRequestProcessor appendEntries,
-                EntryBackpressure backpressure) {
-            this.from = from;
-            this.inOrder = inOrder;
-            this.appendEntries = appendEntries;
-            this.backpressure = backpressure;
+        UnorderedResponses(Executor executor) {
+            super(executor);
         }
 
         @Override
-        public @Nullable Object getAttribute(String key) {
-            return attributes.get(key);
-        }
-
-        @Override
-        public void setAttribute(String key, Object value) {
-            attributes.put(key, value);
-        }
-
-        @Override
-        public @Nullable Object setAttributeIfAbsent(String key, Object value) {
-            return attributes.putIfAbsent(key, value);
-        }
-
-        @Override
-        public void close() {
-            // The caller starts over by itself: its pipeline broke.
+        public @Nullable Message processRequest0(RaftServerService service, AppendEntriesRequest request, RpcRequestClosure done) {
+            return service.handleAppendEntriesRequest(request, done);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.google.protobuf.Message;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * entries since from the log, hundreds of MiB perhaps, and offer them, only to have each skipped.
  *
  * <p>jraft asks twice what it loads: on the thread that starts the member, to know what the log must reach back to, and on the
- * apply thread, to go on behind it. The one is told of the snapshot, the other of the state.
+ * apply thread, to go on behind it. The one is told of the snapshot, the other of the state. Any other
+ * sequence of calls fails the start, because jraft could otherwise skip or discard entries.
  */
 final class KeptState extends SnapshotReader {
 
@@ -25,8 +27,11 @@ final class KeptState extends SnapshotReader {
     private final @Nullable SnapshotReader snapshot;
     private final SnapshotMeta saved;
     private final SnapshotMeta applied;
+    private final Fatal fatal;
+    private final AtomicInteger loads = new AtomicInteger();
 
-    private KeptState(@Nullable SnapshotReader snapshot, SnapshotMeta saved, SnapshotMeta applied) {
+    private KeptState(@Nullable SnapshotReader snapshot, SnapshotMeta saved, SnapshotMeta applied, Fatal fatal) {
+        this.fatal = fatal;
         this.snapshot = snapshot;
         this.saved = saved;
         this.applied = applied;
@@ -37,7 +42,7 @@ final class KeptState extends SnapshotReader {
      *
      * @param snapshot the newest, null if there is none
      */
-    static @Nullable SnapshotReader orSnapshot(@Nullable SnapshotReader snapshot, ReplicatedStateMachine machine) {
+    static @Nullable SnapshotReader orSnapshot(@Nullable SnapshotReader snapshot, ReplicatedStateMachine machine, Fatal fatal) {
         SnapshotMeta saved = snapshot == null ? NO_SNAPSHOT : snapshot.load();
         if (saved == null || machine.appliedIndex() <= saved.getLastIncludedIndex()) {
             return snapshot;
@@ -46,7 +51,7 @@ final class KeptState extends SnapshotReader {
                 .setLastIncludedIndex(machine.appliedIndex())
                 .setLastIncludedTerm(machine.appliedTerm())
                 .build();
-        return new KeptState(snapshot, saved, applied);
+        return new KeptState(snapshot, saved, applied, fatal);
     }
 
     /** The newest snapshot, null if there is none. */
@@ -56,8 +61,22 @@ final class KeptState extends SnapshotReader {
     }
 
     @Override
-    public SnapshotMeta load() {
-        return Thread.currentThread() == starting ? saved : applied;
+    public @Nullable SnapshotMeta load() {
+        int call = loads.incrementAndGet();
+        boolean onStartingThread = Thread.currentThread() == starting;
+        if (call == 1 && onStartingThread) {
+            return saved;
+        }
+        if (call == 2 && !onStartingThread) {
+            return applied;
+        }
+        reportUnexpected("call " + call + " came from thread " + Thread.currentThread().getName());
+        return null; // fails the start; an exception on the apply thread would hang it
+    }
+
+    private void reportUnexpected(String actual) {
+        fatal.report("raft cannot start", new IllegalStateException("this version of jraft-core is not supported: expected SnapshotReader.load() once on"
+                + " the starting thread, then once on the apply thread, but " + actual));
     }
 
     @Override
@@ -70,6 +89,9 @@ final class KeptState extends SnapshotReader {
 
     @Override
     public void close() throws IOException {
+        if (loads.get() < 2) {
+            reportUnexpected("the reader was closed after " + loads.get() + " calls");
+        }
         if (snapshot != null) {
             snapshot.close();
         }

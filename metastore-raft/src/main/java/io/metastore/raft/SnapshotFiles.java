@@ -195,7 +195,7 @@ final class SnapshotFiles {
     /** What the member is to load when it starts; null if there is nothing. */
     @Nullable
     SnapshotReader atStart(@Nullable SnapshotReader newest) {
-        return KeptState.orSnapshot(newest, machine);
+        return KeptState.orSnapshot(newest, machine, fatal);
     }
 
     /** Apply thread. Where the state is ahead of the snapshot it stays, and the snapshot is only checked. */

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
@@ -145,7 +146,7 @@ final class ApplyLoop extends StateMachineAdapter {
     }
 
     private void stop(Iterator entries, List<CommittedEntry> batch, int taken, Throwable failure) {
-        fatal.report("entries up to %d cannot be applied".formatted(applied), failure);
+        fatal.report(String.format(Locale.ROOT, "entries up to %d cannot be applied", applied), failure);
         var unknown = new RaftException.OutcomeUnknown("the member failed while applying", failure);
         for (CommittedEntry entry : batch) {
             Proposal proposal = entry.proposal();

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.conf.ConfigurationManager;
@@ -132,7 +133,7 @@ final class JraftLogStorage implements LogStorage {
             LogRecord found = log.read(index);
             return found == null ? null : decode(index, found);
         } catch (IOException | RuntimeException e) {
-            fatal.report("entry %d of the raft log cannot be read".formatted(index), e);
+            fatal.report(String.format(Locale.ROOT, "entry %d of the raft log cannot be read", index), e);
             return new UnreadableEntry(index, log.termAt(index), e);
         }
     }
@@ -246,7 +247,7 @@ final class JraftLogStorage implements LogStorage {
         if (source.kind() != LogRecord.DATA) {
             LogEntry entry = CODEC.decoder().decode(source.data().array());
             if (entry == null || entry.getId().getIndex() != index || entry.isCorrupted()) {
-                throw new IOException("entry %d does not decode".formatted(index));
+                throw new IOException(String.format(Locale.ROOT, "entry %d does not decode", index));
             }
             return entry;
         }

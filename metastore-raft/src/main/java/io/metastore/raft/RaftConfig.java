@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +61,7 @@ public record RaftConfig(
         }
         if (snapshotBytesPerSecond < 0 || (snapshotBytesPerSecond > 0 && snapshotBytesPerSecond < MIN_SNAPSHOT_RATE)) {
             throw new IllegalArgumentException(
-                    "snapshots sent at %d bytes/s would time out".formatted(snapshotBytesPerSecond));
+                    String.format(Locale.ROOT, "snapshots sent at %d bytes/s would time out", snapshotBytesPerSecond));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta;
 import com.alipay.sofa.jraft.entity.PeerId;
@@ -135,7 +136,7 @@ final class RemoteSnapshot {
             part = part(name, offset);
             offset += part.getData().size();
             if (offset > maxBytes || (part.getData().isEmpty() && !part.getEof())) {
-                throw new DamagedException("%s does not end within %d bytes".formatted(name, maxBytes));
+                throw new DamagedException(String.format(Locale.ROOT, "%s does not end within %d bytes", name, maxBytes));
             }
             part.getData().writeTo(target);
         } while (!part.getEof());

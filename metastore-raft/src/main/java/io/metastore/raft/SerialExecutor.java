@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -24,7 +25,7 @@ final class SerialExecutor implements Executor {
     public void execute(Runnable task) {
         synchronized (tasks) {
             if (tasks.size() >= maxQueued) {
-                throw new RejectedExecutionException("%d tasks wait already".formatted(maxQueued));
+                throw new RejectedExecutionException(String.format(Locale.ROOT, "%d tasks wait already", maxQueued));
             }
             tasks.add(task);
             if (running) {

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -74,7 +75,7 @@ record SnapshotManifest(long index, long term, Map<String, Content> files) {
         text.append("index ").append(index).append("\nterm ").append(term).append('\n');
         new TreeMap<>(files)
                 .forEach((name, content) ->
-                        text.append("file %08x %d %s\n".formatted(content.crc(), content.length(), name)));
+                        text.append(String.format(Locale.ROOT, "file %08x %d %s\n", content.crc(), content.length(), name)));
         byte[] body = text.toString().getBytes(StandardCharsets.UTF_8);
         byte[] end = "end %08x\n".formatted(crc(body, body.length)).getBytes(StandardCharsets.UTF_8);
         Path file = snapshot.resolve(FILE_NAME);
@@ -99,13 +100,14 @@ record SnapshotManifest(long index, long term, Map<String, Content> files) {
 
     /** @param file where the bytes are from */
     static SnapshotManifest parse(byte[] bytes, String file) throws IOException {
-        String text = new String(bytes, StandardCharsets.UTF_8);
+        // One character per byte, so that the index is a byte offset. Names and digits need not be ASCII.
+        String text = new String(bytes, StandardCharsets.ISO_8859_1);
         int end = text.lastIndexOf("end ");
         try {
             if (end < 0 || !text.substring(end).equals("end %08x\n".formatted(crc(bytes, end)))) {
                 throw new IOException("snapshot is damaged: the checksum of %s is wrong".formatted(file));
             }
-            return parse(text.substring(0, end).split("\n", -1));
+            return parse(new String(bytes, 0, end, StandardCharsets.UTF_8).split("\n", -1));
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new IOException("snapshot is damaged: %s is not a manifest".formatted(file), e);
         }
@@ -141,8 +143,7 @@ record SnapshotManifest(long index, long term, Map<String, Content> files) {
                 throw new IOException("snapshot is damaged: %s is missing".formatted(file));
             }
             if (Files.size(file) != expected.length()) {
-                throw new IOException("snapshot is damaged: %s has %d bytes instead of %d"
-                        .formatted(file, Files.size(file), expected.length()));
+                throw new IOException(String.format(Locale.ROOT, "snapshot is damaged: %s has %d bytes instead of %d", file, Files.size(file), expected.length()));
             }
             if (content && !Content.of(file).equals(expected)) {
                 throw new IOException("snapshot is damaged: the checksum of %s is wrong".formatted(file));

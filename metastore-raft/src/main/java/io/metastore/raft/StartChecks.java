@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import io.metastore.raft.log.LogRecord;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
@@ -58,13 +59,11 @@ final class StartChecks {
         long snapshotTerm = snapshot == null ? 0 : snapshot.term();
         if (first > snapshotIndex + 1) {
             throw new RaftStartException(
-                    "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d"
-                            .formatted(dir, first, snapshotIndex));
+                    String.format(Locale.ROOT, "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d", dir, first, snapshotIndex));
         }
         if (appliedIndex > Math.max(last, snapshotIndex)) {
-            throw new RaftStartException(("the state holds entries up to %d, but the raft log in %s ends with entry %d:"
-                            + " entries that were durable are lost; remove this member and add it anew")
-                    .formatted(appliedIndex, dir, last));
+            throw new RaftStartException(String.format(Locale.ROOT, "the state holds entries up to %d, but the raft log in %s ends with entry %d:"
+                            + " entries that were durable are lost; remove this member and add it anew", appliedIndex, dir, last));
         }
         if (appliedIndex > 0) {
             checkTermOfApplied(log, snapshotIndex, snapshotTerm);
@@ -79,8 +78,7 @@ final class StartChecks {
         long expected = appliedIndex == snapshotIndex ? snapshotTerm : record != null ? record.term() : appliedTerm;
         if (expected != appliedTerm) {
             throw new RaftStartException(
-                    "the state holds entry %d of term %d, but in the raft log in %s it is of term %d"
-                            .formatted(appliedIndex, appliedTerm, dir, expected));
+                    String.format(Locale.ROOT, "the state holds entry %d of term %d, but in the raft log in %s it is of term %d", appliedIndex, appliedTerm, dir, expected));
         }
     }
 
@@ -94,8 +92,7 @@ final class StartChecks {
             return;
         }
         if (vote.term() < lastTerm) {
-            throw new RaftStartException("raft meta data in %s is of term %d, but the log is of term %d"
-                    .formatted(Directories.meta(dir), vote.term(), lastTerm));
+            throw new RaftStartException(String.format(Locale.ROOT, "raft meta data in %s is of term %d, but the log is of term %d", Directories.meta(dir), vote.term(), lastTerm));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -17,7 +18,7 @@ final class ThreadNames {
     ThreadFactory factory(String role) {
         AtomicInteger number = new AtomicInteger();
         return task -> {
-            Thread thread = new Thread(task, "%s-%s-%d".formatted(role, member, number.incrementAndGet()));
+            Thread thread = new Thread(task, String.format(Locale.ROOT, "%s-%s-%d", role, member, number.incrementAndGet()));
             thread.setDaemon(true);
             thread.setUncaughtExceptionHandler((dying, failure) -> fatal.report("thread " + dying.getName(), failure));
             return thread;

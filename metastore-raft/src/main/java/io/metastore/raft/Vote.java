@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.entity.PeerId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -42,6 +43,9 @@ record Vote(long term, String votedFor) {
         String line = Files.readString(file, StandardCharsets.ISO_8859_1);
         String[] fields = line.split(" ", -1);
         try {
+            if (fields[1].matches("\\?{1,18}") && line(fields[1], fields[2]).equals(line)) {
+                return afterUnknownTerm(file, fields[1].length());
+            }
             Vote vote = new Vote(Long.parseLong(fields[1]), fields[2]);
             if (vote.line().equals(line)) {
                 return vote;
@@ -50,6 +54,16 @@ record Vote(long term, String votedFor) {
             throw damaged(file);
         }
         throw damaged(file);
+    }
+
+    /**
+     * Under a locale with non-ASCII digits, earlier versions wrote a question mark for each digit of the term. The member cannot
+     * have voted in a term with more digits, and moving to a later term is always safe.
+     */
+    private static Vote afterUnknownTerm(Path file, int digits) {
+        long term = Long.parseLong("1" + "0".repeat(digits));
+        log.warn("the stored term has unreadable digits, continuing in a later term file={} term={}", file, term);
+        return new Vote(term, PeerId.emptyPeer().toString());
     }
 
     private static IOException damaged(Path file) {
@@ -89,7 +103,11 @@ record Vote(long term, String votedFor) {
     }
 
     private String line() {
-        String content = "vote %d %s".formatted(term, votedFor);
+        return line(Long.toString(term), votedFor);
+    }
+
+    private static String line(String term, String votedFor) {
+        String content = "vote " + term + " " + votedFor;
         CRC32C crc = new CRC32C();
         crc.update(content.getBytes(StandardCharsets.ISO_8859_1));
         return "%s %08x\n".formatted(content, crc.getValue());

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import java.util.Locale;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.RaftMetaStorageOptions;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
@@ -75,7 +76,7 @@ final class VoteStorage implements RaftMetaStorage {
         } catch (IOException e) {
             // What is on the device now, nobody knows.
             failed = true;
-            fatal.report("the vote of term %d cannot be kept".formatted(newTerm), e);
+            fatal.report(String.format(Locale.ROOT, "the vote of term %d cannot be kept", newTerm), e);
             return false;
         }
     }

@@ -1,5 +1,6 @@
 package io.metastore.raft.log;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +59,7 @@ final class HighWaterMark implements AutoCloseable {
     }
 
     private static String describe(StableMark.Position position) {
-        return "entry %d (segment %016x, offset %d)".formatted(position.lastIndex(), position.segmentId(), position.offset());
+        return String.format(Locale.ROOT, "entry %d (segment %016x, offset %d)", position.lastIndex(), position.segmentId(), position.offset());
     }
 
     /** Records {@code durable} in {@code file} until closed. */

@@ -1,5 +1,6 @@
 package io.metastore.raft.log;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -13,6 +14,6 @@ public final class LogDamagedException extends IOException {
     }
 
     LogDamagedException(Path file, long offset, String what) {
-        super("raft log is damaged: %s at offset %d: %s".formatted(file, offset, what));
+        super(String.format(Locale.ROOT, "raft log is damaged: %s at offset %d: %s", file, offset, what));
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.raft.log;
 
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 /**
@@ -28,8 +29,7 @@ public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync,
 
     public LogOptions {
         if (segmentBytes < MIN_SEGMENT_BYTES || firstSegmentBytes < MIN_SEGMENT_BYTES) {
-            throw new IllegalArgumentException("segments of %d and %d bytes: at least %d are needed"
-                    .formatted(segmentBytes, firstSegmentBytes, MIN_SEGMENT_BYTES));
+            throw new IllegalArgumentException(String.format(Locale.ROOT, "segments of %d and %d bytes: at least %d are needed", segmentBytes, firstSegmentBytes, MIN_SEGMENT_BYTES));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.metastore.raft.log;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
@@ -97,7 +98,7 @@ final class Segment implements AutoCloseable {
             long size = header.getLong(24);
             if (actualSize != size) {
                 throw new LogDamagedException(
-                        file, actualSize, "the file has %d bytes instead of %d".formatted(actualSize, size));
+                        file, actualSize, String.format(Locale.ROOT, "the file has %d bytes instead of %d", actualSize, size));
             }
             Segment segment = new Segment(file, id, header.getLong(16), size);
             segment.reader = channel;

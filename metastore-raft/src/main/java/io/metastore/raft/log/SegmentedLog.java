@@ -1,5 +1,6 @@
 package io.metastore.raft.log;
 
+import java.util.Locale;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -143,8 +144,7 @@ public final class SegmentedLog implements AutoCloseable {
             throw new LogDamagedException(
                     active.file,
                     active.end,
-                    "the log ends here with entry %d, but was durable up to offset %d of segment %016x, entry %d"
-                            .formatted(index.last(), mark.offset(), mark.segmentId(), mark.lastIndex()));
+                    String.format(Locale.ROOT, "the log ends here with entry %d, but was durable up to offset %d of segment %016x, entry %d", index.last(), mark.offset(), mark.segmentId(), mark.lastIndex()));
         }
     }
 
@@ -254,7 +254,7 @@ public final class SegmentedLog implements AutoCloseable {
         synchronized (progress) {
             while (!isDurable(index, term)) {
                 if (closed || failure != null) {
-                    throw new IOException("entry %d did not get into the log".formatted(index), failure);
+                    throw new IOException(String.format(Locale.ROOT, "entry %d did not get into the log", index), failure);
                 }
                 try {
                     progress.wait(HEALTH_MILLIS);
@@ -301,7 +301,7 @@ public final class SegmentedLog implements AutoCloseable {
     public void append(long firstIndex, List<LogRecord> records) throws IOException {
         change(() -> {
             if (firstIndex != index.last() + 1) {
-                throw new IOException("entry %d cannot follow entry %d".formatted(firstIndex, index.last()));
+                throw new IOException(String.format(Locale.ROOT, "entry %d cannot follow entry %d", firstIndex, index.last()));
             }
             int from = 0;
             while (from < records.size()) {
@@ -358,7 +358,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
         long minSize = (long) Segment.HEADER_BYTES + size + 3L * Frame.HEADER_BYTES;
         if (minSize > Integer.MAX_VALUE) {
-            throw new IOException("an entry of %d bytes is too large for the log".formatted(size));
+            throw new IOException(String.format(Locale.ROOT, "an entry of %d bytes is too large for the log", size));
         }
         Segment next = supply.take(active.id + 1, options.segmentBytes(), minSize);
         // Durable before the first frame of the next segment: whoever finds the seal looks for that segment.
@@ -394,7 +394,7 @@ public final class SegmentedLog implements AutoCloseable {
             }
             if (lastKept < index.first() - 1) {
                 throw new IOException(
-                        "entries above %d cannot be dropped: the log begins at %d".formatted(lastKept, index.first()));
+                        String.format(Locale.ROOT, "entries above %d cannot be dropped: the log begins at %d", lastKept, index.first()));
             }
             control(Frame.Type.TRUNCATE_SUFFIX, lastKept);
             update(() -> index.truncateSuffix(lastKept));
@@ -508,7 +508,7 @@ public final class SegmentedLog implements AutoCloseable {
     public void close() throws IOException {
         if (!awaitWriter()) {
             closed = true;
-            throw new IOException("a write to the raft log has not ended in %d s".formatted(WRITE_SECONDS));
+            throw new IOException(String.format(Locale.ROOT, "a write to the raft log has not ended in %d s", WRITE_SECONDS));
         }
         try {
             closeAlone();

@@ -1,5 +1,6 @@
 package io.metastore.server.cluster;
 
+import java.util.Locale;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
@@ -124,9 +125,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 return;
             }
             if (appliedIndex > 0) {
-                throw new StartException(("%s holds entries of member %x up to %d, but there is no raft log in %s:"
-                                + " bring it back, or remove this member and add it anew")
-                        .formatted(data.state(), stored.memberId(), appliedIndex, data.raft()));
+                throw new StartException(String.format(Locale.ROOT, "%s holds entries of member %x up to %d, but there is no raft log in %s:"
+                                + " bring it back, or remove this member and add it anew", data.state(), stored.memberId(), appliedIndex, data.raft()));
             }
         }
         identity.write(data);

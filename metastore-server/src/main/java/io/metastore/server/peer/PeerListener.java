@@ -1,5 +1,6 @@
 package io.metastore.server.peer;
 
+import java.util.Locale;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Metadata;
@@ -172,7 +173,7 @@ final class PeerListener implements AutoCloseable {
             call.close(refusal == null ? Status.INTERNAL : refusal, new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        Caller caller = new Caller(headers.from(), "%x/%d".formatted(headers.from(), connections.incrementAndGet()));
+        Caller caller = new Caller(headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
         target.connected(headers);
         Inbound stream = new Inbound(caller, call, target.trafficWith(caller.member()));
         streams.add(stream);

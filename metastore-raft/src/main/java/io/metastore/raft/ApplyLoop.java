@@ -1,6 +1,5 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
@@ -13,6 +12,7 @@ import io.metastore.raft.log.SegmentedLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**

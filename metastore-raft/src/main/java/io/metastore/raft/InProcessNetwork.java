@@ -2,6 +2,7 @@ package io.metastore.raft;
 
 import java.net.ConnectException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -114,13 +115,13 @@ public final class InProcessNetwork implements PeerTransport {
         public void call(long to, String method, byte[] body, long timeoutMillis, Reply reply) {
             Listener listener = listenerAt(to);
             if (listener == null) {
-                reply.failed(new ConnectException("no member %x".formatted(to)));
+                reply.failed(new ConnectException(String.format(Locale.ROOT, "no member %x", to)));
                 return;
             }
             AtomicBoolean told = new AtomicBoolean();
             Runnable tooLate = () -> {
                 if (told.compareAndSet(false, true)) {
-                    reply.failed(new TimeoutException("no answer from %x".formatted(to)));
+                    reply.failed(new TimeoutException(String.format(Locale.ROOT, "no answer from %x", to)));
                 }
             };
             Future<?> timeout;

@@ -1,11 +1,11 @@
 package io.metastore.raft;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.google.protobuf.Message;
 import java.io.IOException;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +42,8 @@ final class KeptState extends SnapshotReader {
      *
      * @param snapshot the newest, null if there is none
      */
-    static @Nullable SnapshotReader orSnapshot(@Nullable SnapshotReader snapshot, ReplicatedStateMachine machine, Fatal fatal) {
+    static @Nullable SnapshotReader orSnapshot(
+            @Nullable SnapshotReader snapshot, ReplicatedStateMachine machine, Fatal fatal) {
         SnapshotMeta saved = snapshot == null ? NO_SNAPSHOT : snapshot.load();
         if (saved == null || machine.appliedIndex() <= saved.getLastIncludedIndex()) {
             return snapshot;
@@ -70,13 +71,17 @@ final class KeptState extends SnapshotReader {
         if (call == 2 && !onStartingThread) {
             return applied;
         }
-        reportUnexpected("call " + call + " came from thread " + Thread.currentThread().getName());
+        reportUnexpected(
+                "call " + call + " came from thread " + Thread.currentThread().getName());
         return null; // fails the start; an exception on the apply thread would hang it
     }
 
     private void reportUnexpected(String actual) {
-        fatal.report("raft cannot start", new IllegalStateException("this version of jraft-core is not supported: expected SnapshotReader.load() once on"
-                + " the starting thread, then once on the apply thread, but " + actual));
+        fatal.report(
+                "raft cannot start",
+                new IllegalStateException(
+                        "this version of jraft-core is not supported: expected SnapshotReader.load() once on"
+                                + " the starting thread, then once on the apply thread, but " + actual));
     }
 
     @Override

@@ -1,8 +1,9 @@
 package io.metastore.raft;
 
-import static io.metastore.raft.JraftInternals.unsupported;
-import static io.metastore.raft.JraftInternals.method;
 import static io.metastore.raft.JraftInternals.field;
+import static io.metastore.raft.JraftInternals.method;
+import static io.metastore.raft.JraftInternals.unsupported;
+
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.BallotBox;
@@ -117,7 +118,8 @@ final class PatchedNode extends NodeImpl {
         }
         PeerId known = voters.get(0);
         log.info("pre-vote from outside the local configuration candidate={} evaluatedAs={}", candidate, known);
-        return super.handlePreVoteRequest(request.toBuilder().setServerId(known.toString()).build());
+        return super.handlePreVoteRequest(
+                request.toBuilder().setServerId(known.toString()).build());
     }
 
     /** A joining member has no configuration until it receives its first entry, so any candidate's log is up to date. */

@@ -1,12 +1,12 @@
 package io.metastore.raft;
 
-import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
-import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.Connection;
+import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
+import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
@@ -29,7 +29,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +75,8 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
                 names.factory("raft-peer"));
         executor.allowCoreThreadTimeOut(true);
         processors = Map.of(
-"AppendEntries", new UnorderedResponses(executor),
+                "AppendEntries",
+                new UnorderedResponses(executor),
                 "RequestVote",
                 new RequestVoteRequestProcessor(executor),
                 "ReadIndex",
@@ -187,16 +187,12 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
     }
 
     private PeerConnection connectionOf(String from) {
-        return new PeerConnection(
-                from,
-                new SerialExecutor(executor, MAX_QUEUED),
-                new EntryBackpressure(node));
+        return new PeerConnection(from, new SerialExecutor(executor, MAX_QUEUED), new EntryBackpressure(node));
     }
 
     @SuppressWarnings("unchecked")
     private void process(String method, RpcContext context, Message request) {
-        RpcProcessor<? extends Message> processor =
-                processors.get(method);
+        RpcProcessor<? extends Message> processor = processors.get(method);
         if (processor != null) {
             ((RpcProcessor<Message>) processor).handleRequest(context, request);
         }
@@ -244,7 +240,8 @@ final class PeerRequests implements PeerTransport.Service, AutoCloseable {
         }
 
         @Override
-        public @Nullable Message processRequest0(RaftServerService service, AppendEntriesRequest request, RpcRequestClosure done) {
+        public @Nullable Message processRequest0(
+                RaftServerService service, AppendEntriesRequest request, RpcRequestClosure done) {
             return service.handleAppendEntriesRequest(request, done);
         }
     }

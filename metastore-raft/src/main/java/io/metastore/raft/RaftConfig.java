@@ -1,9 +1,9 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Consumer;
 
 /**
@@ -48,7 +48,8 @@ public record RaftConfig(
         }
         voters = List.copyOf(voters);
         if (memberId == 0 || (!voters.isEmpty() && !voters.contains(memberId))) {
-            throw new IllegalArgumentException("%x must be one of the voters %s".formatted(memberId, voters));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "%x must be one of the voters %s", memberId, voters));
         }
         if (voters.stream().distinct().count() != voters.size()) {
             throw new IllegalArgumentException("member ids repeat in " + voters);

@@ -1,8 +1,7 @@
 package io.metastore.raft;
 
-import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.NodeManager;
-import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.entity.EnumOutter;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
@@ -269,7 +268,9 @@ public final class RaftNode implements AutoCloseable {
     /** Whether {@code member} is a voter in the latest configuration, and that configuration is final and committed. */
     public boolean isCommittedVoter(long member) {
         ConfigurationEntry latest = node.latestConfiguration();
-        return latest.isStable() && latest.contains(PeerIds.of(member)) && latest.getId().getIndex() <= committedIndex();
+        return latest.isStable()
+                && latest.contains(PeerIds.of(member))
+                && latest.getId().getIndex() <= committedIndex();
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta;
 import com.alipay.sofa.jraft.entity.PeerId;
@@ -17,6 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -136,7 +136,8 @@ final class RemoteSnapshot {
             part = part(name, offset);
             offset += part.getData().size();
             if (offset > maxBytes || (part.getData().isEmpty() && !part.getEof())) {
-                throw new DamagedException(String.format(Locale.ROOT, "%s does not end within %d bytes", name, maxBytes));
+                throw new DamagedException(
+                        String.format(Locale.ROOT, "%s does not end within %d bytes", name, maxBytes));
             }
             part.getData().writeTo(target);
         } while (!part.getEof());

@@ -1,7 +1,7 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import java.util.ArrayDeque;
+import java.util.Locale;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,6 +1,5 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -10,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -74,10 +74,11 @@ record SnapshotManifest(long index, long term, Map<String, Content> files) {
         StringBuilder text = new StringBuilder(FIRST_LINE + "\n");
         text.append("index ").append(index).append("\nterm ").append(term).append('\n');
         new TreeMap<>(files)
-                .forEach((name, content) ->
-                        text.append(String.format(Locale.ROOT, "file %08x %d %s\n", content.crc(), content.length(), name)));
+                .forEach((name, content) -> text.append(
+                        String.format(Locale.ROOT, "file %08x %d %s\n", content.crc(), content.length(), name)));
         byte[] body = text.toString().getBytes(StandardCharsets.UTF_8);
-        byte[] end = "end %08x\n".formatted(crc(body, body.length)).getBytes(StandardCharsets.UTF_8);
+        byte[] end =
+                String.format(Locale.ROOT, "end %08x\n", crc(body, body.length)).getBytes(StandardCharsets.UTF_8);
         Path file = snapshot.resolve(FILE_NAME);
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
@@ -104,7 +105,7 @@ record SnapshotManifest(long index, long term, Map<String, Content> files) {
         String text = new String(bytes, StandardCharsets.ISO_8859_1);
         int end = text.lastIndexOf("end ");
         try {
-            if (end < 0 || !text.substring(end).equals("end %08x\n".formatted(crc(bytes, end)))) {
+            if (end < 0 || !text.substring(end).equals(String.format(Locale.ROOT, "end %08x\n", crc(bytes, end)))) {
                 throw new IOException("snapshot is damaged: the checksum of %s is wrong".formatted(file));
             }
             return parse(new String(bytes, 0, end, StandardCharsets.UTF_8).split("\n", -1));
@@ -143,7 +144,12 @@ record SnapshotManifest(long index, long term, Map<String, Content> files) {
                 throw new IOException("snapshot is damaged: %s is missing".formatted(file));
             }
             if (Files.size(file) != expected.length()) {
-                throw new IOException(String.format(Locale.ROOT, "snapshot is damaged: %s has %d bytes instead of %d", file, Files.size(file), expected.length()));
+                throw new IOException(String.format(
+                        Locale.ROOT,
+                        "snapshot is damaged: %s has %d bytes instead of %d",
+                        file,
+                        Files.size(file),
+                        expected.length()));
             }
             if (content && !Content.of(file).equals(expected)) {
                 throw new IOException("snapshot is damaged: the checksum of %s is wrong".formatted(file));

@@ -51,7 +51,8 @@ public final class SoleVoter {
         if (vote == null) {
             throw nothingThere(config);
         }
-        LogOptions options = LogOptions.DEFAULT.withFsync(config.fsync()).withHighWaterMark(Directories.highWaterMark(config.dir()));
+        LogOptions options =
+                LogOptions.DEFAULT.withFsync(config.fsync()).withHighWaterMark(Directories.highWaterMark(config.dir()));
         try (SegmentedLog log = SegmentedLog.open(Directories.log(config.dir()), options, true)) {
             checks.run(log);
             if (checks.isOutdated(log)) {

@@ -1,14 +1,14 @@
 package io.metastore.raft;
 
-import static io.metastore.raft.JraftInternals.unsupported;
-import static io.metastore.raft.JraftInternals.method;
 import static io.metastore.raft.JraftInternals.field;
+import static io.metastore.raft.JraftInternals.method;
+import static io.metastore.raft.JraftInternals.unsupported;
+
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.util.ThreadId;
-import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import io.metastore.raft.log.LogRecord;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -58,12 +58,21 @@ final class StartChecks {
         long snapshotIndex = snapshotIndex();
         long snapshotTerm = snapshot == null ? 0 : snapshot.term();
         if (first > snapshotIndex + 1) {
-            throw new RaftStartException(
-                    String.format(Locale.ROOT, "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d", dir, first, snapshotIndex));
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d",
+                    dir,
+                    first,
+                    snapshotIndex));
         }
         if (appliedIndex > Math.max(last, snapshotIndex)) {
-            throw new RaftStartException(String.format(Locale.ROOT, "the state holds entries up to %d, but the raft log in %s ends with entry %d:"
-                            + " entries that were durable are lost; remove this member and add it anew", appliedIndex, dir, last));
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "the state holds entries up to %d, but the raft log in %s ends with entry %d:"
+                            + " entries that were durable are lost; remove this member and add it anew",
+                    appliedIndex,
+                    dir,
+                    last));
         }
         if (appliedIndex > 0) {
             checkTermOfApplied(log, snapshotIndex, snapshotTerm);
@@ -77,8 +86,13 @@ final class StartChecks {
         // The snapshot first: who was sent one may have ended before his log lost what it had from another leader.
         long expected = appliedIndex == snapshotIndex ? snapshotTerm : record != null ? record.term() : appliedTerm;
         if (expected != appliedTerm) {
-            throw new RaftStartException(
-                    String.format(Locale.ROOT, "the state holds entry %d of term %d, but in the raft log in %s it is of term %d", appliedIndex, appliedTerm, dir, expected));
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "the state holds entry %d of term %d, but in the raft log in %s it is of term %d",
+                    appliedIndex,
+                    appliedTerm,
+                    dir,
+                    expected));
         }
     }
 
@@ -92,7 +106,12 @@ final class StartChecks {
             return;
         }
         if (vote.term() < lastTerm) {
-            throw new RaftStartException(String.format(Locale.ROOT, "raft meta data in %s is of term %d, but the log is of term %d", Directories.meta(dir), vote.term(), lastTerm));
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "raft meta data in %s is of term %d, but the log is of term %d",
+                    Directories.meta(dir),
+                    vote.term(),
+                    lastTerm));
         }
     }
 }

@@ -18,7 +18,8 @@ final class ThreadNames {
     ThreadFactory factory(String role) {
         AtomicInteger number = new AtomicInteger();
         return task -> {
-            Thread thread = new Thread(task, String.format(Locale.ROOT, "%s-%s-%d", role, member, number.incrementAndGet()));
+            Thread thread =
+                    new Thread(task, String.format(Locale.ROOT, "%s-%s-%d", role, member, number.incrementAndGet()));
             thread.setDaemon(true);
             thread.setUncaughtExceptionHandler((dying, failure) -> fatal.report("thread " + dying.getName(), failure));
             return thread;

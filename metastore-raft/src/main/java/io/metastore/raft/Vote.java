@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Locale;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -110,6 +111,6 @@ record Vote(long term, String votedFor) {
         String content = "vote " + term + " " + votedFor;
         CRC32C crc = new CRC32C();
         crc.update(content.getBytes(StandardCharsets.ISO_8859_1));
-        return "%s %08x\n".formatted(content, crc.getValue());
+        return String.format(Locale.ROOT, "%s %08x\n", content, crc.getValue());
     }
 }

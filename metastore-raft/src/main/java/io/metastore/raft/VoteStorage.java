@@ -1,11 +1,11 @@
 package io.metastore.raft;
 
-import java.util.Locale;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.RaftMetaStorageOptions;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Locale;
 
 /** jraft's view of the {@link Vote}; called under the lock of its node. A vote that cannot be kept is fatal. */
 final class VoteStorage implements RaftMetaStorage {

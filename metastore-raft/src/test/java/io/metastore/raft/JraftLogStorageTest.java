@@ -1,6 +1,7 @@
 package io.metastore.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.conf.ConfigurationManager;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
@@ -171,7 +172,9 @@ class JraftLogStorageTest {
         storage.appendEntries(List.of(data(1, 10)));
         storage = new JraftLogStorage(log, SELF, fatal); // which remembers nothing
         log.close();
-        assertThat(storage.getEntry(1)).isNull();
+        LogEntry unreadable = storage.getEntry(1);
+        assertThat(unreadable.getId()).isEqualTo(new LogId(1, 3));
+        assertThatThrownBy(unreadable::getData).hasMessageContaining("closed");
         assertThat(failures).hasSize(1);
     }
 

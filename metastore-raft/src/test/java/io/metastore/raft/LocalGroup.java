@@ -1,7 +1,10 @@
 package io.metastore.raft;
 
+import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.core.NodeImpl;
 import io.metastore.raft.CounterMachine.Add;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -9,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -91,6 +95,20 @@ final class LocalGroup implements AutoCloseable {
 
     RaftNode node(long id) {
         return nodes.get(id);
+    }
+
+    /** The jraft node inside a running member. */
+    NodeImpl jraft(long id) {
+        return (NodeImpl) NodeManager.getInstance().get("local", PeerIds.of(id));
+    }
+
+    /** Changes the configuration and waits until that is committed. */
+    void change(long leader, Set<Long> voters, Set<Long> learners) throws Exception {
+        CompletableFuture<Void> changed = node(leader).changeMembers(new RaftMembers(voters, learners));
+        while (!changed.isDone()) {
+            add(leader, 1); // jraft notices with an entry that a new voter has caught up
+        }
+        changed.get();
     }
 
     Map<Long, RaftNode> running() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,14 +36,6 @@ class MembershipChangeTest {
         assertThat(group.fatal).isEmpty();
     }
 
-    private void change(long leader, Set<Long> voters, Set<Long> learners) throws Exception {
-        CompletableFuture<Void> changed = group.node(leader).changeMembers(new RaftMembers(voters, learners));
-        while (!changed.isDone()) {
-            group.add(leader, 1); // jraft notices with an entry that a new voter has caught up
-        }
-        changed.get();
-    }
-
     /** jraft begins no election timer for a learner, and none when it gets its vote. */
     @Test
     void aLearnerThatWasStartedAnewAndPromotedIsElected() throws Exception {
@@ -52,14 +44,14 @@ class MembershipChangeTest {
         group.start(2);
         long leader = group.awaitLeader();
         long other = 3 - leader;
-        change(leader, Set.of(1L, 2L), Set.of());
+        group.change(leader, Set.of(1L, 2L), Set.of());
         group.start(3);
-        change(leader, Set.of(1L, 2L), Set.of(3L));
+        group.change(leader, Set.of(1L, 2L), Set.of(3L));
         eventually("a learner", () -> group.node(3).members().learners().contains(3L));
         group.stop(3);
         group.start(3);
         assertThat(group.awaitLeader()).isEqualTo(leader);
-        change(leader, Set.of(1L, 2L, 3L), Set.of());
+        group.change(leader, Set.of(1L, 2L, 3L), Set.of());
 
         group.network.cut((from, to) -> from == other || to == other);
         group.add(leader, 1);
@@ -99,7 +91,7 @@ class MembershipChangeTest {
 
         eventually("the other leads", () -> group.node(other).leadership().ready());
         assertThat(group.node(other).members().voters()).containsExactlyInAnyOrder(leader, other);
-        change(other, Set.of(other), Set.of());
+        group.change(other, Set.of(other), Set.of());
         assertThat(group.node(other).isSoleVoter()).isTrue();
     }
 
@@ -132,9 +124,61 @@ class MembershipChangeTest {
         long staying = leader % 3 + 1;
         long leaving = staying % 3 + 1;
 
-        change(leader, Set.of(leader, staying), Set.of());
+        group.change(leader, Set.of(leader, staying), Set.of());
 
         assertThat(group.node(leader).isNeeded(leaving)).isFalse();
         eventually("a heartbeat that says so", () -> !group.node(staying).isNeeded(leaving));
+    }
+
+    @Test
+    void aVoterThatMissedAPromotionElectsThePromotedMember() throws Exception {
+        group = patientGroup(4).startAll();
+        long a = group.awaitLeader();
+        long b = a % 4 + 1;
+        long c = b % 4 + 1;
+        long d = c % 4 + 1;
+        group.change(a, Set.of(a, b, c), Set.of());
+        group.change(a, Set.of(a, b, c), Set.of(d));
+        group.awaitAgreement();
+        group.stop(c);
+        group.change(a, Set.of(a, b, c, d), Set.of());
+        group.change(a, Set.of(a, c, d), Set.of());
+        group.network.cut((from, to) -> from == a); // no leadership transfer
+        group.stop(b);
+        group.stop(a);
+
+        group.start(c);
+
+        assertThat(group.awaitLeader()).isEqualTo(d);
+        group.awaitAgreement();
+    }
+
+    @Test
+    void aRestartedLearnerOfASoleVoterAppliesItsLogWithoutNewWrites() throws Exception {
+        group = patientGroup(2).startAll();
+        long leader = group.awaitLeader();
+        long learner = 3 - leader;
+        group.change(leader, Set.of(leader), Set.of());
+        group.change(leader, Set.of(leader), Set.of(learner));
+        group.awaitAgreement();
+        group.stop(learner);
+        group.forget(learner);
+
+        group.start(learner).reads().catchUp().get(20, TimeUnit.SECONDS);
+
+        assertThat(group.machine(learner).sum()).isEqualTo(group.acknowledged);
+    }
+
+    @Test
+    void aJointConfigurationHasNoCommittedVoters() throws Exception {
+        group = patientGroup(2).startAll();
+        long leader = group.awaitLeader();
+        RaftNode node = group.node(leader);
+        assertThat(node.isCommittedVoter(leader)).isTrue();
+        group.network.cut((from, to) -> true);
+
+        var unused = node.changeMembers(RaftMembers.ofVoters(Set.of(leader)));
+
+        assertThat(node.isCommittedVoter(leader)).isFalse();
     }
 }

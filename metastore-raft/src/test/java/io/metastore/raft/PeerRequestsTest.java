@@ -3,15 +3,20 @@ package io.metastore.raft;
 import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -140,5 +145,91 @@ class PeerRequestsTest {
 
         assertThat(written.get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
         eventually("it is applied", () -> machine.appliedIndex() == 1);
+    }
+
+    @Test
+    void respondsToEveryRequestThatArrivesDuringADiskStall() throws Exception {
+        disk = new CountDownLatch(1);
+        List<CompletableFuture<AppendEntriesResponse>> responses = new ArrayList<>();
+        responses.add(call(entryAfter(0)));
+        for (int probe = 0; probe < 100; probe++) {
+            responses.add(call(after(0).build()));
+        }
+        responses.add(call(entryAfter(1)));
+        eventually("both entries", () -> follower.lastLogIndex() == 2);
+
+        disk.countDown();
+
+        for (var response : responses) {
+            assertThat(response.get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+        }
+    }
+
+    @Test
+    void doesNotAcknowledgeAResentEntryBeforeItIsDurable() throws Exception {
+        disk = new CountDownLatch(1);
+        var first = call(entryAfter(0));
+        var resent = call(entryAfter(0));
+        for (int i = 0; i < 20; i++) {
+            call(after(1).clearData().build()).get(20, TimeUnit.SECONDS);
+        }
+        assertThat(first).isNotDone();
+        assertThat(resent).isNotDone();
+
+        disk.countDown();
+
+        assertThat(resent.get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+    }
+
+    @Test
+    void commitIndexAdvancesWhileTheApplyThreadIsBlocked() throws Exception {
+        disk = new CountDownLatch(1);
+        for (long index = 1; index <= 20; index++) {
+            var unused = call(entryAfter(index - 1));
+            call(after(index).clearData().setCommittedIndex(index).build()).get(20, TimeUnit.SECONDS);
+
+            assertThat(follower.committedIndex()).isEqualTo(index);
+        }
+        assertThat(follower.appliedIndex()).isZero();
+    }
+
+    private static boolean grantsPreVoteToUnknownCandidate(long term, long lastIndex) {
+        var node = (RaftServerService) NodeManager.getInstance().get(GROUP, PeerIds.of(FOLLOWER));
+        var request = RequestVoteRequest.newBuilder()
+                .setGroupId(GROUP)
+                .setServerId(PeerIds.of(9).toString())
+                .setPeerId(PeerIds.of(FOLLOWER).toString())
+                .setPreVote(true)
+                .setTerm(term)
+                .setLastLogTerm(1)
+                .setLastLogIndex(lastIndex)
+                .build();
+        return ((RequestVoteResponse) node.handlePreVoteRequest(request)).getGranted();
+    }
+
+    @Test
+    void decidesAPreVoteByLeaderTermAndLog() throws Exception {
+        var configuration = EntryMeta.newBuilder()
+                .setTerm(1)
+                .setType(EntryType.ENTRY_TYPE_CONFIGURATION)
+                .addPeers(PeerIds.of(FOLLOWER).toString())
+                .addPeers(PeerIds.of(LEADER).toString());
+        call(after(0).addEntries(configuration).build()).get(20, TimeUnit.SECONDS);
+        assertThat(grantsPreVoteToUnknownCandidate(2, 1)).as("live leader").isFalse();
+        follower.close();
+        start();
+
+        assertThat(grantsPreVoteToUnknownCandidate(2, 0)).as("shorter log").isFalse();
+        assertThat(grantsPreVoteToUnknownCandidate(0, 1)).as("older term").isFalse();
+        assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
+    }
+
+    @Test
+    void grantsAPreVoteBeforeItHasAConfiguration() throws Exception {
+        follower.close();
+        follower = RaftNode.start(
+                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network), machine, (what, cause) -> {});
+
+        assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
     }
 }

@@ -277,4 +277,21 @@ class RaftStartTest {
             assertThat(restored.sum()).isEqualTo(10);
         }
     }
+
+    @Test
+    void refusesAnOlderCopyOfTheLog() throws Exception {
+        runOnce(1, false);
+        Path log = dir().resolve("log");
+        Path old = Files.createDirectory(temp.resolve("old"));
+        try (var files = Files.newDirectoryStream(log)) {
+            for (Path file : files) {
+                Files.copy(file, old.resolve(file.getFileName()));
+            }
+        }
+        runOnce(10, false);
+        delete(log);
+        Files.move(old, log);
+
+        assertRefused(new CounterMachine(), "older copy", "high-water-mark");
+    }
 }

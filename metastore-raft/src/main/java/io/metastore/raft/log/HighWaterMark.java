@@ -1,9 +1,10 @@
 package io.metastore.raft.log;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -51,21 +52,26 @@ final class HighWaterMark implements AutoCloseable {
             StableMark.Position reached = mark.position();
             if (reached != null && end.isBehind(reached)) {
                 throw new LogDamagedException(("raft log is damaged or an older copy: %s ends at %s, but %s records %s."
-                        + " Restore the current log, or remove this member and add it again."
-                        + " If no other member is left, delete %s to accept the loss of acknowledged writes")
+                                + " Restore the current log, or remove this member and add it again."
+                                + " If no other member is left, delete %s to accept the loss of acknowledged writes")
                         .formatted(dir, describe(end), file, describe(reached), file.getFileName()));
             }
         }
     }
 
     private static String describe(StableMark.Position position) {
-        return String.format(Locale.ROOT, "entry %d (segment %016x, offset %d)", position.lastIndex(), position.segmentId(), position.offset());
+        return String.format(
+                Locale.ROOT,
+                "entry %d (segment %016x, offset %d)",
+                position.lastIndex(),
+                position.segmentId(),
+                position.offset());
     }
 
     /** Records {@code durable} in {@code file} until closed. */
     static HighWaterMark start(Path file, Disk disk, Supplier<StableMark.Position> durable) throws IOException {
         Disk.openOrCreate(file).close();
-        disk.forceDirectory(file.resolveSibling("."));
+        disk.forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
         HighWaterMark started = new HighWaterMark(file, disk, durable);
         var unused = started.writer.scheduleAtFixedRate(started::update, 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
         return started;

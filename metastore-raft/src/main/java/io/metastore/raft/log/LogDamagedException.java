@@ -1,8 +1,8 @@
 package io.metastore.raft.log;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Locale;
 
 /** What was once durable in the log is gone or changed; opening it would lose acknowledged writes without a word. */
 public final class LogDamagedException extends IOException {

@@ -1,13 +1,13 @@
 package io.metastore.raft.log;
 
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.NavigableMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Which entries are alive, and in which segment. Guarded by the lock of {@link SegmentedLog}. */

@@ -1,8 +1,9 @@
 package io.metastore.raft.log;
 
+import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
+
 /**
  * How the log lies on disk.
  *
@@ -13,7 +14,12 @@ import java.nio.file.Path;
  * @param highWaterMark a file outside the log directory that records the durable end of the log, so that an older copy of
  *     the directory is refused; null for none
  */
-public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync, LogObserver observer, @Nullable Path highWaterMark) {
+public record LogOptions(
+        int segmentBytes,
+        int firstSegmentBytes,
+        boolean fsync,
+        LogObserver observer,
+        @Nullable Path highWaterMark) {
 
     public static final LogOptions DEFAULT = new LogOptions(64 << 20, 8 << 20, true);
 
@@ -29,7 +35,12 @@ public record LogOptions(int segmentBytes, int firstSegmentBytes, boolean fsync,
 
     public LogOptions {
         if (segmentBytes < MIN_SEGMENT_BYTES || firstSegmentBytes < MIN_SEGMENT_BYTES) {
-            throw new IllegalArgumentException(String.format(Locale.ROOT, "segments of %d and %d bytes: at least %d are needed", segmentBytes, firstSegmentBytes, MIN_SEGMENT_BYTES));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "segments of %d and %d bytes: at least %d are needed",
+                    segmentBytes,
+                    firstSegmentBytes,
+                    MIN_SEGMENT_BYTES));
         }
     }
 

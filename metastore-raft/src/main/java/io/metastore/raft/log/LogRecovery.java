@@ -1,6 +1,5 @@
 package io.metastore.raft.log;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -8,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -69,7 +69,11 @@ final class LogRecovery {
         int offset = window.load(segment, lastFrame, length, segment.end);
         Frame read = decode(segment, lastFrame);
         if (read == null || !payloadIsWhole(segment, lastFrame, read)) {
-            throw new IOException(String.format(Locale.ROOT, "the last frame of the raft log has changed since the start began: %s at offset %d", segment.file, lastFrame));
+            throw new IOException(String.format(
+                    Locale.ROOT,
+                    "the last frame of the raft log has changed since the start began: %s at offset %d",
+                    segment.file,
+                    lastFrame));
         }
         ByteBuffer frame = window.buffer().duplicate().limit(offset + length).position(offset);
         try (FileChannel channel = Disk.openToWrite(segment.file)) {
@@ -270,7 +274,11 @@ final class LogRecovery {
     }
 
     private static void requireIndex(long actual, long expected, Segment segment, long position) throws IOException {
-        require(actual == expected, segment, position, String.format(Locale.ROOT, "index %d where %d must be", actual, expected));
+        require(
+                actual == expected,
+                segment,
+                position,
+                String.format(Locale.ROOT, "index %d where %d must be", actual, expected));
     }
 
     private static void require(boolean holds, Segment segment, long position, String what) throws IOException {

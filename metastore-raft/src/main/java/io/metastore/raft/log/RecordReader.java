@@ -1,8 +1,8 @@
 package io.metastore.raft.log;
 
-import java.util.zip.CRC32C;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 
 /** Reads single records, with read-ahead, and verifies the checksum of each. Thread-safe. */
 final class RecordReader {

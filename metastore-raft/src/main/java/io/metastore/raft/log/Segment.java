@@ -1,6 +1,5 @@
 package io.metastore.raft.log;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
@@ -9,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +66,7 @@ final class Segment implements AutoCloseable {
     }
 
     static Path fileOf(Path dir, long id) {
-        return dir.resolve("%016x.log".formatted(id));
+        return dir.resolve(String.format(Locale.ROOT, "%016x.log", id));
     }
 
     /** Writes the header that makes {@code channel} segment {@code id}, with a new incarnation. Forces nothing. */
@@ -93,12 +93,16 @@ final class Segment implements AutoCloseable {
             }
             if (header.getLong(8) != id) {
                 throw new LogDamagedException(
-                        file, 8, "the file says that it is segment %016x".formatted(header.getLong(8)));
+                        file,
+                        8,
+                        String.format(Locale.ROOT, "the file says that it is segment %016x", header.getLong(8)));
             }
             long size = header.getLong(24);
             if (actualSize != size) {
                 throw new LogDamagedException(
-                        file, actualSize, String.format(Locale.ROOT, "the file has %d bytes instead of %d", actualSize, size));
+                        file,
+                        actualSize,
+                        String.format(Locale.ROOT, "the file has %d bytes instead of %d", actualSize, size));
             }
             Segment segment = new Segment(file, id, header.getLong(16), size);
             segment.reader = channel;

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -150,7 +151,7 @@ final class SegmentSupply {
 
     private void drop(Segment segment) throws IOException {
         segment.close();
-        Path file = dir.resolve("%016x.free".formatted(segment.id));
+        Path file = dir.resolve(String.format(Locale.ROOT, "%016x.free", segment.id));
         if (Files.exists(segment.file)) {
             disk.rename(segment.file, file);
         } else {
@@ -164,7 +165,7 @@ final class SegmentSupply {
     }
 
     Segment make(long id, long size, @Nullable Path recycled) throws IOException {
-        Path file = dir.resolve("%016x.tmp".formatted(id));
+        Path file = dir.resolve(String.format(Locale.ROOT, "%016x.tmp", id));
         try {
             return make(file, id, size, recycled);
         } catch (IOException e) {

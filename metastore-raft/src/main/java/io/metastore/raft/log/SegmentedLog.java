@@ -1,10 +1,10 @@
 package io.metastore.raft.log;
 
-import java.util.Locale;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -144,7 +144,13 @@ public final class SegmentedLog implements AutoCloseable {
             throw new LogDamagedException(
                     active.file,
                     active.end,
-                    String.format(Locale.ROOT, "the log ends here with entry %d, but was durable up to offset %d of segment %016x, entry %d", index.last(), mark.offset(), mark.segmentId(), mark.lastIndex()));
+                    String.format(
+                            Locale.ROOT,
+                            "the log ends here with entry %d, but was durable up to offset %d of segment %016x, entry %d",
+                            index.last(),
+                            mark.offset(),
+                            mark.segmentId(),
+                            mark.lastIndex()));
         }
     }
 
@@ -254,7 +260,8 @@ public final class SegmentedLog implements AutoCloseable {
         synchronized (progress) {
             while (!isDurable(index, term)) {
                 if (closed || failure != null) {
-                    throw new IOException(String.format(Locale.ROOT, "entry %d did not get into the log", index), failure);
+                    throw new IOException(
+                            String.format(Locale.ROOT, "entry %d did not get into the log", index), failure);
                 }
                 try {
                     progress.wait(HEALTH_MILLIS);
@@ -301,7 +308,8 @@ public final class SegmentedLog implements AutoCloseable {
     public void append(long firstIndex, List<LogRecord> records) throws IOException {
         change(() -> {
             if (firstIndex != index.last() + 1) {
-                throw new IOException(String.format(Locale.ROOT, "entry %d cannot follow entry %d", firstIndex, index.last()));
+                throw new IOException(
+                        String.format(Locale.ROOT, "entry %d cannot follow entry %d", firstIndex, index.last()));
             }
             int from = 0;
             while (from < records.size()) {
@@ -393,8 +401,11 @@ public final class SegmentedLog implements AutoCloseable {
                 return;
             }
             if (lastKept < index.first() - 1) {
-                throw new IOException(
-                        String.format(Locale.ROOT, "entries above %d cannot be dropped: the log begins at %d", lastKept, index.first()));
+                throw new IOException(String.format(
+                        Locale.ROOT,
+                        "entries above %d cannot be dropped: the log begins at %d",
+                        lastKept,
+                        index.first()));
             }
             control(Frame.Type.TRUNCATE_SUFFIX, lastKept);
             update(() -> index.truncateSuffix(lastKept));
@@ -508,7 +519,8 @@ public final class SegmentedLog implements AutoCloseable {
     public void close() throws IOException {
         if (!awaitWriter()) {
             closed = true;
-            throw new IOException(String.format(Locale.ROOT, "a write to the raft log has not ended in %d s", WRITE_SECONDS));
+            throw new IOException(
+                    String.format(Locale.ROOT, "a write to the raft log has not ended in %d s", WRITE_SECONDS));
         }
         try {
             closeAlone();

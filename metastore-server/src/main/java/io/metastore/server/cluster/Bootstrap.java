@@ -1,6 +1,5 @@
 package io.metastore.server.cluster;
 
-import java.util.Locale;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
@@ -17,6 +16,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,8 +125,14 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 return;
             }
             if (appliedIndex > 0) {
-                throw new StartException(String.format(Locale.ROOT, "%s holds entries of member %x up to %d, but there is no raft log in %s:"
-                                + " bring it back, or remove this member and add it anew", data.state(), stored.memberId(), appliedIndex, data.raft()));
+                throw new StartException(String.format(
+                        Locale.ROOT,
+                        "%s holds entries of member %x up to %d, but there is no raft log in %s:"
+                                + " bring it back, or remove this member and add it anew",
+                        data.state(),
+                        stored.memberId(),
+                        appliedIndex,
+                        data.raft()));
             }
         }
         identity.write(data);
@@ -232,8 +238,10 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
 
     /** Why a member does not start that the others know as one that has served, and that has no data. */
     public static StartException dataIsGone(long member) {
-        return new StartException("member %x has already been bootstrapped: its data is gone; remove it and add it anew"
-                .formatted(member));
+        return new StartException(String.format(
+                Locale.ROOT,
+                "member %x has already been bootstrapped: its data is gone; remove it and add it anew",
+                member));
     }
 
     private static List<URI> others(InitialCluster cluster, List<URI> mine) {

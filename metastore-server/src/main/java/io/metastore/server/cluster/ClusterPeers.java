@@ -13,15 +13,21 @@ import io.metastore.storage.cluster.MemberStore;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps the network of members in step with the member list. */
 public final class ClusterPeers {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterPeers.class);
+
     /** A message carries entries of some MiB, and one more of any size. */
     private static final int MESSAGE_OVERHEAD_BYTES = 4 << 20;
     /**
@@ -35,7 +41,7 @@ public final class ClusterPeers {
     /**
      * Listens for the others, and connects to them.
      *
-     * @param lookups where names in certificates are looked up
+     * @param blocking looks up the names in certificates and stores peer URLs
      * @param formerLife asked when another member says that this one has served
      * @throws IOException if an address cannot be bound, or the files of certificates not be used
      */
@@ -44,7 +50,7 @@ public final class ClusterPeers {
             Bootstrap bootstrap,
             MemberStore members,
             PeerDialer dialer,
-            Executor lookups,
+            Executor blocking,
             String threadPrefix,
             ScheduledExecutorService timer,
             Runnable onRemoved,
@@ -53,7 +59,7 @@ public final class ClusterPeers {
         long self = bootstrap.identity().memberId();
         List<Listener> listeners = config.peers().listeners();
         ServerTls tls = listeners.stream().anyMatch(Listener::tls)
-                ? ServerTls.load(config.peers().tls(), lookups)
+                ? ServerTls.load(config.peers().tls(), blocking)
                 : null;
         PeerNetwork network = PeerNetwork.start(
                 new PeerNetwork.Settings(
@@ -72,13 +78,30 @@ public final class ClusterPeers {
                         timer,
                         onRemoved),
                 new View(bootstrap.identity().clusterId(), members, formerLife));
-        for (Member contact : bootstrap.contacts()) {
+        PeerUrlFile file = new PeerUrlFile(config.dataDir().resolve("member").resolve("peers"), bootstrap.identity());
+        List<Member> contacts = new ArrayList<>(bootstrap.contacts());
+        if (!config.forceNewCluster()) {
+            contacts.addAll(file.peers()); // last, because they are newer than the flags
+        }
+        file.update(contacts, members.removed());
+        for (Member contact : contacts) {
             if (contact.id() != self) {
                 network.suggest(contact.id(), urls(contact));
             }
         }
-        members.onChange(() -> follow(network, members));
+        members.onChange(() -> {
+            follow(network, members);
+            storeLater(file, members, blocking);
+        });
         return network;
+    }
+
+    private static void storeLater(PeerUrlFile file, MemberStore members, Executor blocking) {
+        try {
+            blocking.execute(() -> file.update(members.members(), members.removed()));
+        } catch (RejectedExecutionException busyOrClosing) {
+            LOG.debug("peer URLs are stored with the next change or start", busyOrClosing);
+        }
     }
 
     private static int maxMessageBytes(ServerConfig config) {

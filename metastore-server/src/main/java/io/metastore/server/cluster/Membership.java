@@ -190,8 +190,7 @@ public final class Membership {
         if (refusal != null) {
             return refused(refusal);
         }
-        return agreed(new Command.PromoteMember(id))
-                .thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
+        return agreed(new Command.PromoteMember(id)).thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
     }
 
     private boolean isReady(long learner) {

@@ -16,6 +16,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
@@ -137,7 +138,7 @@ final class PeerLink implements AutoCloseable {
     /** @param withEntries whether it goes on the stream for them */
     void call(String method, byte[] body, boolean withEntries, long timeoutMillis, PeerTransport.Reply reply) {
         if (!up) {
-            notSent(reply, "no connection to member %x".formatted(member));
+            notSent(reply, String.format(Locale.ROOT, "no connection to member %x", member));
             return;
         }
         long id = nextId.incrementAndGet();
@@ -159,7 +160,11 @@ final class PeerLink implements AutoCloseable {
                 return;
             }
         }
-        notSent(reply, stream == null ? "no connection to member %x".formatted(member) : "too much is on its way");
+        notSent(
+                reply,
+                stream == null
+                        ? String.format(Locale.ROOT, "no connection to member %x", member)
+                        : "too much is on its way");
     }
 
     private void notSent(PeerTransport.Reply reply, String why) {
@@ -179,7 +184,9 @@ final class PeerLink implements AutoCloseable {
                     late = true;
                     gaveUp.stream().overdueBytes.addAndGet(gaveUp.bytes());
                     traffic.notSent(1);
-                    gaveUp.reply().failed(new TimeoutException("no answer from member %x".formatted(member)));
+                    gaveUp.reply()
+                            .failed(new TimeoutException(
+                                    String.format(Locale.ROOT, "no answer from member %x", member)));
                 }
             }
         }
@@ -251,7 +258,7 @@ final class PeerLink implements AutoCloseable {
             Pending lost = take(id);
             if (lost != null) {
                 traffic.notSent(1);
-                lost.reply().failed(new ConnectException("member %x: %s".formatted(member, why)));
+                lost.reply().failed(new ConnectException(String.format(Locale.ROOT, "member %x: %s", member, why)));
             }
         }
     }

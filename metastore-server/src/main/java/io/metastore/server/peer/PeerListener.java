@@ -1,6 +1,5 @@
 package io.metastore.server.peer;
 
-import java.util.Locale;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Metadata;
@@ -28,6 +27,7 @@ import io.netty.channel.ServerChannel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -173,7 +173,8 @@ final class PeerListener implements AutoCloseable {
             call.close(refusal == null ? Status.INTERNAL : refusal, new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        Caller caller = new Caller(headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
+        Caller caller = new Caller(
+                headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
         target.connected(headers);
         Inbound stream = new Inbound(caller, call, target.trafficWith(caller.member()));
         streams.add(stream);
@@ -189,15 +190,16 @@ final class PeerListener implements AutoCloseable {
             return Status.INVALID_ARGUMENT.withDescription("a member must say who it is");
         }
         if (headers.clusterId() != clusterId) {
-            return Status.FAILED_PRECONDITION.withDescription(
-                    "cluster ID mismatch: this is %x, not %x".formatted(clusterId, headers.clusterId()));
+            return Status.FAILED_PRECONDITION.withDescription(String.format(
+                    Locale.ROOT, "cluster ID mismatch: this is %x, not %x", clusterId, headers.clusterId()));
         }
         if (headers.to() != self) {
             return Status.FAILED_PRECONDITION.withDescription(
-                    "member ID mismatch: this is %x, not %x".formatted(self, headers.to()));
+                    String.format(Locale.ROOT, "member ID mismatch: this is %x, not %x", self, headers.to()));
         }
         if (headers.from() == self || headers.from() == 0) {
-            return Status.FAILED_PRECONDITION.withDescription("member %x does not call itself".formatted(self));
+            return Status.FAILED_PRECONDITION.withDescription(
+                    String.format(Locale.ROOT, "member %x does not call itself", self));
         }
         if (refused.contains(headers.from())) {
             return Status.PERMISSION_DENIED.withDescription(REMOVED);
@@ -206,8 +208,8 @@ final class PeerListener implements AutoCloseable {
             return Status.UNAVAILABLE.withDescription("it is not known yet whether the member is still needed");
         }
         if (headers.toHasServed() && !cluster.remembersServing(headers.from())) {
-            return Status.FAILED_PRECONDITION.withDescription(
-                    "member %x does not know that it has served: its data may be gone".formatted(self));
+            return Status.FAILED_PRECONDITION.withDescription(String.format(
+                    Locale.ROOT, "member %x does not know that it has served: its data may be gone", self));
         }
         return null;
     }

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -227,7 +228,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private void call(long member, String method, byte[] body, boolean withEntries, long timeoutMillis, Reply reply) {
         PeerLink link = link(member);
         if (link == null) {
-            reply.failed(new PeerException(PeerException.Kind.NOT_SENT, "no way to member %x".formatted(member)));
+            reply.failed(new PeerException(
+                    PeerException.Kind.NOT_SENT, String.format(Locale.ROOT, "no way to member %x", member)));
             return;
         }
         link.call(method, body, withEntries, timeoutMillis, reply);

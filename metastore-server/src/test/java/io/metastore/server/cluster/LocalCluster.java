@@ -26,8 +26,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
@@ -121,15 +123,33 @@ final class LocalCluster implements AutoCloseable {
         for (int i = 1; i <= size; i++) {
             newPeerUrl("m" + i);
         }
-        List<CompletableFuture<LocalMember>> starting = new ArrayList<>();
-        for (String name : peerUrls.keySet()) {
-            starting.add(CompletableFuture.supplyAsync(
-                    () -> start(name, "new", Map.of()), task -> new Thread(task).start()));
+        startTogether(peerUrls.keySet(), "new");
+    }
+
+    /** Restarts members concurrently, because none becomes ready without a quorum. */
+    void restart(Collection<String> names) throws Exception {
+        startTogether(names, "existing");
+    }
+
+    private void startTogether(Collection<String> names, String state) throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            List<Future<LocalMember>> starting = new ArrayList<>();
+            for (String name : names) {
+                starting.add(threads.submit(() -> start(name, state, Map.of())));
+            }
+            for (Future<LocalMember> started : starting) {
+                LocalMember member = started.get(60, TimeUnit.SECONDS);
+                running.put(member.name(), member);
+            }
+        } finally {
+            threads.shutdownNow();
         }
-        for (CompletableFuture<LocalMember> started : starting) {
-            LocalMember member = started.get(60, TimeUnit.SECONDS);
-            running.put(member.name(), member);
-        }
+    }
+
+    /** Leaves a removed member out of {@code --initial-cluster}. */
+    void forget(String name) {
+        peerUrls.remove(name);
     }
 
     /** Where a member will be reached that is to be added. */

@@ -1,0 +1,107 @@
+package io.metastore.server.cluster;
+
+import io.metastore.api.peer.MembersResponse;
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
+import io.metastore.storage.cluster.Member;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the peer URLs that this member knows, so that it can hold an election after a restart. The member list is not enough:
+ * a crash, or any restart with the memory engine, can lose it, and the log is replayed only once there is a leader.
+ *
+ * <p>A joining member stores all existing members before it starts Raft, and a caller sends its own URLs. So of any two
+ * members, one can always introduce itself to the other.
+ *
+ * <p>The file holds a CRC32C and a {@link MembersResponse}. It is only a hint, so failures are logged. Thread-safe.
+ */
+final class PeerUrlFile {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerUrlFile.class);
+
+    private final Path file;
+    private final Identity identity;
+
+    /** The content of the file, by member ID. */
+    private Map<Long, Member> stored;
+
+    PeerUrlFile(Path file, Identity identity) {
+        this.file = file;
+        this.identity = identity;
+        this.stored = read();
+    }
+
+    synchronized List<Member> peers() {
+        return List.copyOf(stored.values());
+    }
+
+    /** Adds or replaces {@code members} and drops {@code removed}. Blocks for an fsync if that changes anything. */
+    synchronized void update(List<Member> members, Set<Long> removed) {
+        Map<Long, Member> next = new TreeMap<>(stored);
+        for (Member member : members) {
+            next.put(member.id(), new Member(member.id(), "", member.peerUrls(), List.of(), false));
+        }
+        next.keySet().removeAll(removed);
+        next.remove(identity.memberId());
+        try {
+            if (!next.equals(stored)) {
+                write(next.values());
+                stored = next;
+            }
+        } catch (IOException failure) {
+            LOG.warn("cannot store the peer URLs file={} reason={}", file, failure.toString());
+        }
+    }
+
+    private Map<Long, Member> read() {
+        Map<Long, Member> peers = new TreeMap<>();
+        if (!Files.exists(file)) {
+            return peers;
+        }
+        try {
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+            if (bytes.remaining() < Integer.BYTES || bytes.getInt() != checksum(bytes.slice())) {
+                throw new IOException("checksum mismatch");
+            }
+            MembersResponse content = MembersResponse.parseFrom(bytes);
+            if (content.getClusterId() == identity.clusterId()) {
+                content.getMembersList().stream().map(Member::fromProto).forEach(peer -> peers.put(peer.id(), peer));
+            }
+        } catch (IOException failure) {
+            LOG.warn("ignoring the stored peer URLs file={} reason={}", file, failure.toString());
+        }
+        return peers;
+    }
+
+    private void write(Collection<Member> peers) throws IOException {
+        MembersResponse.Builder content = MembersResponse.newBuilder().setClusterId(identity.clusterId());
+        peers.forEach(peer -> content.addMembers(peer.toProto()));
+        byte[] body = content.build().toByteArray();
+        ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + body.length)
+                .putInt(checksum(ByteBuffer.wrap(body)))
+                .put(body);
+        Path draft = Files.write(file.resolveSibling(file.getFileName() + ".tmp"), bytes.array());
+        DataDirectory.force(draft);
+        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        DataDirectory.force(Objects.requireNonNull(file.getParent()));
+    }
+
+    private static int checksum(ByteBuffer bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes);
+        return (int) crc.getValue();
+    }
+}

@@ -134,11 +134,25 @@ final class PatchedNode extends NodeImpl {
 
     @Override
     public void handleReadIndexRequest(ReadIndexRequest request, RpcResponseClosure<ReadIndexResponse> done) {
-        if (isLeader(false) && !latestConfiguration().getConf().contains(getServerId())) {
-            // jraft would count this leader towards the quorum of a configuration in which it has no vote.
-            done.run(new Status(RaftError.EAGAIN, "the leader is being removed"));
-            return;
+        readLock.lock();
+        try {
+            if (isLeader(false) && !canServeReadIndex()) {
+                done.run(new Status(RaftError.EAGAIN, "the configuration is not committed yet"));
+            } else {
+                ReadIndexHeartbeats.send(() -> super.handleReadIndexRequest(request, done));
+            }
+        } finally {
+            readLock.unlock();
         }
-        ReadIndexHeartbeats.send(() -> super.handleReadIndexRequest(request, done));
+    }
+
+    /**
+     * jraft counts the leader towards the quorum even while it is being removed. With one voter, it also skips the check that the
+     * leader has committed an entry of its term; the first such entry is the configuration.
+     */
+    private boolean canServeReadIndex() {
+        ConfigurationEntry latest = latestConfiguration();
+        return latest.getConf().contains(getServerId())
+                && (latest.getConf().size() > 1 || latest.getId().getIndex() <= commitIndex());
     }
 }

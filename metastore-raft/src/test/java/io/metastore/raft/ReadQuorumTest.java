@@ -180,4 +180,13 @@ class ReadQuorumTest {
 
         assertThat(readIndex().get()).isFalse();
     }
+
+    @Test
+    void aLeaderIsNoSoleVoterUntilThatIsCommitted() throws Exception {
+        group.change(leader, Set.of(leader, followers.get(0)), Set.of());
+        intercept = call -> true;
+        var unused = group.node(leader).changeMembers(RaftMembers.ofVoters(Set.of(leader)));
+
+        assertThat(readIndex().get()).isFalse();
+    }
 }

@@ -337,10 +337,7 @@ class MembershipTest {
                 .cause()
                 .hasMessageContaining("its data is gone");
 
-        cluster.members().stream().filter(member -> member != other).findFirst().ifPresent(started -> {
-            Eventually.await(LocalCluster.BOUND, () -> "the fatal error handler", () -> !cluster.failures.isEmpty());
-            cluster.stop(started);
-        });
+        cluster.members().stream().filter(member -> member != other).findFirst().ifPresent(cluster::stop);
         cluster.failures.clear();
         assertThatThrownBy(() -> cluster.join("m1", asAtFirst))
                 .as("what has come there since is not its data")

@@ -1,12 +1,13 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.Environment;
+import io.metastore.bench.cluster.Environment;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProgram;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -31,24 +32,24 @@ public final class CompareCommand implements Callable<Integer> {
 
     private final List<RowGroup> groups = List.of(
             new StartupRows(),
-            new DuelRows(Pairing.ETCD_AND_OURS, 1, 100_000, 256, WindowSpec.overHundredThousandKeys()),
-            new DuelRows(Pairing.ETCD_AND_OURS, 1, 1_000_000, 256, List.of(WindowSpec.count())),
+            new ScenarioRows(Pairing.ETCD_AND_OURS, 1, 100_000, 256, Scenario.overHundredThousandKeys()),
+            new ScenarioRows(Pairing.ETCD_AND_OURS, 1, 1_000_000, 256, List.of(Scenario.count())),
             new MemoryRows(),
             new StreamRows(),
             new ScaleRows(),
-            new DuelRows(Pairing.ETCD_AND_OURS, 3, 100_000, 256, WindowSpec.ofThreeMembers()),
+            new ScenarioRows(Pairing.ETCD_AND_OURS, 3, 100_000, 256, Scenario.ofThreeMembers()),
             new FailoverRows(),
-            new DueLeaseRows(),
+            new LeaseExpiryRows(),
             new InstallRows(),
             new SnapshotRows(),
             new DefragRows(),
-            new DuelRows(Pairing.OURS_AND_AUTH, 1, 100_000, 256, WindowSpec.putAndGet("auth", Goal.atLeast(0.9))),
-            new DuelRows(Pairing.ETCD_AND_AUTH, 1, 100_000, 256, WindowSpec.putAndGet("auth-etcd", null)),
-            new DuelRows(Pairing.OURS_AND_AUDIT, 1, 100_000, 256, WindowSpec.putAndGet("audit", Goal.atLeast(0.97))),
-            new DuelRows(
-                    Pairing.OURS_AND_METRICS, 1, 100_000, 256, WindowSpec.putAndGet("metrics", Goal.atLeast(0.97))),
-            new DuelRows(Pairing.OURS_AND_OURS, 1, 100_000, 256, WindowSpec.putAndGet("control", null)),
-            new DuelRows(Pairing.OVER_TLS, 1, 100_000, 256, WindowSpec.putAndGet("tls", Goal.atLeast(2))));
+            new ScenarioRows(Pairing.OURS_AND_AUTH, 1, 100_000, 256, Scenario.putAndGet("auth", Goal.atLeast(0.9))),
+            new ScenarioRows(Pairing.ETCD_AND_AUTH, 1, 100_000, 256, Scenario.putAndGet("auth-etcd", null)),
+            new ScenarioRows(Pairing.OURS_AND_AUDIT, 1, 100_000, 256, Scenario.putAndGet("audit", Goal.atLeast(0.97))),
+            new ScenarioRows(
+                    Pairing.OURS_AND_METRICS, 1, 100_000, 256, Scenario.putAndGet("metrics", Goal.atLeast(0.97))),
+            new ScenarioRows(Pairing.OURS_AND_OURS, 1, 100_000, 256, Scenario.putAndGet("control", null)),
+            new ScenarioRows(Pairing.OVER_TLS, 1, 100_000, 256, Scenario.putAndGet("tls", Goal.atLeast(2))));
 
     @Override
     public Integer call() throws IOException {
@@ -58,21 +59,21 @@ public final class CompareCommand implements Callable<Integer> {
             out.flush();
             return 0;
         }
-        List<Contender> contenders;
+        List<ServerProgram> programs;
         Set<String> chosen;
         try {
             options.check();
             chosen = chosen();
-            contenders = List.of(
-                    Contender.of("etcd", options.etcd, List.of(), options.etcdArguments),
-                    Contender.of("metastore", options.metastore, Contender.BUILT, options.metastoreArguments));
+            programs = List.of(
+                    ServerProgram.of("etcd", options.etcd, List.of(), options.etcdArguments),
+                    ServerProgram.of("metastore", options.metastore, ServerProgram.BUILT, options.metastoreArguments));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
-        try (Arena arena = new Arena(options.arena(), contenders)) {
-            Report report = new Report(describe(arena));
+        try (ServerLauncher launcher = new ServerLauncher(options.launcher(), programs)) {
+            Report report = new Report(describe(launcher));
             for (RowGroup group : groups) {
-                runGroup(arena, group, chosen, report);
+                runGroup(launcher, group, chosen, report);
                 report.writeJson(options.json);
             }
             out.print(report.toMarkdown());
@@ -81,33 +82,37 @@ public final class CompareCommand implements Callable<Integer> {
         }
     }
 
-    private void runGroup(Arena arena, RowGroup group, Set<String> chosen, Report report) {
+    private void runGroup(ServerLauncher launcher, RowGroup group, Set<String> chosen, Report report) {
         if (group.ids().stream().noneMatch(chosen::contains)) {
             return;
         }
         try {
-            group.run(arena, options, chosen, report);
+            group.run(launcher, options, chosen, report);
         } catch (IllegalStateException e) {
             report.fail(String.join(", ", group.ids()), e);
         }
-        arena.stopAll();
+        launcher.stopAll();
     }
 
-    private Map<String, Object> describe(Arena arena) throws IOException {
-        Map<String, Object> facts = Environment.describe(arena);
+    private Map<String, Object> describe(ServerLauncher launcher) throws IOException {
+        Map<String, Object> facts = Environment.describe(launcher);
         facts.put(
                 "client",
-                "Java %s, one event loop, %d connections, closed loop, random keys and values"
-                        .formatted(Runtime.version(), options.connections));
+                String.format(
+                        Locale.ROOT,
+                        "Java %s, one event loop, %d connections, closed loop, random keys and values",
+                        Runtime.version(),
+                        options.connections));
         facts.put(
                 "windows",
-                "%d alternations of %.1f s after %.1f s of lead, %.1f s of warm-up; the other server %s"
-                        .formatted(
-                                options.alternations,
-                                options.windowSeconds,
-                                options.leadSeconds,
-                                options.warmupSeconds,
-                                options.noFreeze ? "idle" : "stopped"));
+                String.format(
+                        Locale.ROOT,
+                        "%d alternations of %.1f s after %.1f s of lead, %.1f s of warm-up; the other server %s",
+                        options.alternations,
+                        options.windowSeconds,
+                        options.leadSeconds,
+                        options.warmupSeconds,
+                        options.noFreeze ? "idle" : "stopped"));
         facts.put("starts", options.starts);
         return facts;
     }

@@ -1,10 +1,11 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.ArenaOptions;
+import io.metastore.bench.cluster.LaunchOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -122,8 +123,8 @@ final class CompareOptions {
         return (int) Math.max(1, gigabytes * 1e9 / valueBytes);
     }
 
-    ArenaOptions arena() {
-        return new ArenaOptions(workDir, quotaBytes, connections);
+    LaunchOptions launcher() {
+        return new LaunchOptions(workDir, quotaBytes, connections);
     }
 
     Duration window() {
@@ -145,7 +146,8 @@ final class CompareOptions {
 
     void check() {
         if (alternations < 1 || alternations > 1_000 || retries < 0 || retries > 1_000) {
-            throw new IllegalArgumentException("alternations %d, retries %d".formatted(alternations, retries));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "alternations %d, retries %d", alternations, retries));
         }
         if (starts < 1 || starts > 100) {
             throw new IllegalArgumentException("starts: " + starts);

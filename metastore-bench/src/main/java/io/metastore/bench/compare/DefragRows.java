@@ -1,6 +1,6 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
+import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
 import java.time.Duration;
@@ -22,15 +22,16 @@ final class DefragRows implements RowGroup {
     }
 
     @Override
-    public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         KeySpace keys = new KeySpace("bench/key/", options.defragKeys(VALUE_BYTES));
-        BesideTable table = new BesideTable(ID, report);
-        try (Duel duel = new Duel(arena, options, Pairing.ETCD_AND_OURS.sides(arena), 1, keys, VALUE_BYTES)) {
+        ConcurrentPutsTable table = new ConcurrentPutsTable(ID, report);
+        try (Comparison comparison =
+                new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, keys, VALUE_BYTES)) {
             for (int i = 0; i < Math.min(MOST_ALTERNATIONS, options.alternations); i++) {
-                table.add(duel.inTurn(i, loads -> {
+                table.add(comparison.inTurn(i, loads -> {
                     overwrite(loads);
-                    PutsBeside.warmUp(loads, options);
-                    return PutsBeside.measure(loads, options, () -> loads.defragment(LIMIT));
+                    ConcurrentPuts.warmUp(loads, options);
+                    return ConcurrentPuts.measure(loads, options, () -> loads.defragment(LIMIT));
                 }));
             }
         }
@@ -40,7 +41,7 @@ final class DefragRows implements RowGroup {
 
     /** Leaves as much that can be given back as there is to keep. */
     private static void overwrite(Loads loads) {
-        Arena.require(loads.fill(100, 16, FILL_LIMIT));
-        Arena.require(loads.compact(FILL_LIMIT));
+        ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
+        ServerLauncher.require(loads.compact(FILL_LIMIT));
     }
 }

@@ -1,10 +1,10 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.Cluster;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.ServerProcess;
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Cluster;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
@@ -12,6 +12,7 @@ import io.metastore.bench.load.Pause;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -37,44 +38,45 @@ final class FailoverRows implements RowGroup {
     }
 
     @Override
-    public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
-        Spread etcd = Spread.of(gaps(arena, options, arena.contenders().get(0)));
-        arena.stopAll();
-        Spread ours = Spread.of(gaps(arena, options, arena.contenders().get(1)));
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+        Spread etcd = Spread.of(gaps(launcher, options, launcher.programs().get(0)));
+        launcher.stopAll();
+        Spread ours = Spread.of(gaps(launcher, options, launcher.programs().get(1)));
         report.add(new MeasureRow(ID, "leader killed to next acknowledged put, s", etcd, ours, Goal.atMost(2)));
         report.add(new MeasureRow(
                 ID, "the longest of these, s", Spread.of(etcd.most()), Spread.of(ours.most()), Goal.atMost(5)));
     }
 
-    private static List<Double> gaps(Arena arena, CompareOptions options, Contender contender) {
+    private static List<Double> gaps(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
         List<ServerProcess> members =
-                new ArrayList<>(arena.startCluster(contender, 3).members());
+                new ArrayList<>(launcher.startCluster(program, 3).members());
         List<Double> seconds = new ArrayList<>();
         for (int i = 0; i < options.alternations; i++) {
             Cluster cluster = new Cluster(members);
-            ServerProcess leader = arena.leaderOf(cluster);
-            Arena.require(arena.loads(cluster, List.of(leader), KEYS, VALUE_BYTES)
+            ServerProcess leader = launcher.leaderOf(cluster);
+            ServerLauncher.require(launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES)
                     .put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, i == 0 ? options.warmup() : options.window())));
             members.remove(leader);
-            seconds.add(gap(arena, leader, members));
-            Arena.progress("%s without its leader for %.2f s".formatted(contender.name(), seconds.get(i)));
-            members.add(arena.startAgain(leader));
+            seconds.add(gap(launcher, leader, members));
+            ServerLauncher.progress(
+                    String.format(Locale.ROOT, "%s without its leader for %.2f s", program.name(), seconds.get(i)));
+            members.add(launcher.restart(leader));
         }
         return seconds;
     }
 
-    private static double gap(Arena arena, ServerProcess leader, List<ServerProcess> others) {
+    private static double gap(ServerLauncher launcher, ServerProcess leader, List<ServerProcess> others) {
         AtomicLong acknowledged = new AtomicLong(Long.MAX_VALUE);
         ExecutorService probes = Executors.newCachedThreadPool();
         try {
-            arena.kill(leader);
+            launcher.kill(leader);
             long killed = System.nanoTime();
             while (acknowledged.get() == Long.MAX_VALUE) {
                 if (System.nanoTime() - killed > LIMIT.toNanos()) {
                     throw new IllegalStateException("no put within " + LIMIT.toSeconds() + " s without the leader");
                 }
                 for (ServerProcess member : others) {
-                    probes.execute(() -> probe(arena, member, acknowledged));
+                    probes.execute(() -> probe(launcher, member, acknowledged));
                 }
                 Pause.millis(BETWEEN_PROBES_MILLIS);
             }
@@ -84,8 +86,8 @@ final class FailoverRows implements RowGroup {
         }
     }
 
-    private static void probe(Arena arena, ServerProcess member, AtomicLong acknowledged) {
-        LoadResult put = arena.loads(member, 1, KEYS, VALUE_BYTES).put(ONE);
+    private static void probe(ServerLauncher launcher, ServerProcess member, AtomicLong acknowledged) {
+        LoadResult put = launcher.loads(member, 1, KEYS, VALUE_BYTES).put(ONE);
         if (put.errors() == 0 && put.operations() > 0) {
             acknowledged.accumulateAndGet(System.nanoTime(), Math::min);
         }

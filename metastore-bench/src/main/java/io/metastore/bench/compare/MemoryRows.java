@@ -1,9 +1,9 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.ServerProcess;
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
@@ -24,21 +24,21 @@ final class MemoryRows implements RowGroup {
     }
 
     @Override
-    public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         List<Double> filled = new ArrayList<>();
         List<Double> loaded = new ArrayList<>();
         List<Double> peak = new ArrayList<>();
-        for (Contender contender : arena.contenders()) {
-            ServerProcess server = arena.startFresh(contender);
-            Loads loads = arena.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);
-            LoadResult fill = Arena.require(loads.fill(100, 16, Duration.ofMinutes(30)));
+        for (ServerProgram program : launcher.programs()) {
+            ServerProcess server = launcher.startFresh(program);
+            Loads loads = launcher.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);
+            LoadResult fill = ServerLauncher.require(loads.fill(100, 16, Duration.ofMinutes(30)));
             filled.add(fill.serverMemory().residentBytes() / 1048576.0);
             Loads.Plan plan = new Loads.Plan(50, Duration.ZERO, Duration.ofSeconds(10));
-            Arena.require(loads.put(plan));
-            LoadResult get = Arena.require(loads.get(plan));
+            ServerLauncher.require(loads.put(plan));
+            LoadResult get = ServerLauncher.require(loads.get(plan));
             loaded.add(get.serverMemory().residentBytes() / 1048576.0);
             peak.add(get.serverMemory().peakBytes() / 1048576.0);
-            arena.stop(server);
+            launcher.stop(server);
         }
         report.add(row("resident after the fill, MiB", filled, null));
         report.add(row("resident after puts and gets, MiB", loaded, Goal.atMost(768)));

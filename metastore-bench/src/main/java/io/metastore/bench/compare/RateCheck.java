@@ -1,6 +1,6 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.ServerProcess;
+import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.workload.WorkloadRun;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ final class RateCheck {
         arguments.addAll(List.of("--strict", "--key-prefix=/rate" + runs++, "--endpoint=" + server.endpoint()));
         WorkloadRun run = WorkloadRun.of(arguments);
         if (run.exitCode() != 0) {
-            throw new IllegalStateException(server.contender().name() + ": " + run.text());
+            throw new IllegalStateException(server.program().name() + ": " + run.text());
         }
         return run.numbers().get("rows") instanceof List<?> rows
                         && rows.get(0) instanceof Map<?, ?> first

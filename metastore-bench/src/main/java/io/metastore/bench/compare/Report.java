@@ -1,6 +1,6 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
+import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.measure.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,12 +25,12 @@ final class Report {
     /** A row that is there already gets this as a further start of its servers. */
     void add(WindowRow row) {
         windows.merge(row.id(), row, WindowRow::plus);
-        Arena.progress(String.join(" | ", row.cells()));
+        ServerLauncher.progress(String.join(" | ", row.cells()));
     }
 
     void add(MeasureRow row) {
         measures.add(row);
-        Arena.progress(String.join(" | ", row.cells()));
+        ServerLauncher.progress(String.join(" | ", row.cells()));
     }
 
     void remark(String text) {
@@ -40,7 +40,7 @@ final class Report {
     /** A row that could not be measured. */
     void fail(String id, RuntimeException why) {
         failures.add(id + ": " + why.getMessage());
-        Arena.progress(id + " failed: " + why.getMessage());
+        ServerLauncher.progress(id + " failed: " + why.getMessage());
     }
 
     boolean failed() {

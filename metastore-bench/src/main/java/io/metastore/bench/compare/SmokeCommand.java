@@ -1,9 +1,9 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.ArenaOptions;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.ServerProcess;
+import io.metastore.bench.cluster.LaunchOptions;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.workload.WorkloadRun;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -72,24 +72,26 @@ public final class SmokeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         PrintWriter out = spec.commandLine().getOut();
-        Contender contender;
-        Optional<Contender> real;
+        ServerProgram program;
+        Optional<ServerProgram> real;
         try {
-            contender = Contender.of("metastore", metastore, Contender.BUILT, metastoreArguments);
-            real = Optional.ofNullable(etcd).map(program -> new Contender("etcd", program.toAbsolutePath(), List.of()));
+            program = ServerProgram.of("metastore", metastore, ServerProgram.BUILT, metastoreArguments);
+            real = Optional.ofNullable(etcd)
+                    .map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         TestReport outcome = new TestReport("load-test");
-        try (Arena arena = new Arena(new ArenaOptions(workDir, QUOTA_BYTES, 1), List.of(contender))) {
-            ServerProcess server = arena.startFresh(contender);
+        try (ServerLauncher launcher =
+                new ServerLauncher(new LaunchOptions(workDir, QUOTA_BYTES, 1), List.of(program))) {
+            ServerProcess server = launcher.startFresh(program);
             for (String workload : WORKLOADS) {
                 String text = run(workload, server, outcome);
                 out.println(text);
                 out.flush();
             }
             if (real.isPresent()) {
-                new RateCheck(arena.startFresh(real.get()), server).run(outcome, out);
+                new RateCheck(launcher.startFresh(real.get()), server).run(outcome, out);
             }
         } catch (IllegalStateException e) {
             // The server did not start, or is gone.

@@ -1,8 +1,8 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.Spread;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LoadResult;
 import java.time.Duration;
@@ -22,28 +22,29 @@ final class SnapshotRows implements RowGroup {
     }
 
     @Override
-    public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         KeySpace keys = new KeySpace("bench/key/", options.snapshotKeys(VALUE_BYTES));
         List<Double> etcdAlone = new ArrayList<>();
         List<Double> oursAlone = new ArrayList<>();
         List<Double> ratios = new ArrayList<>();
-        BesideTable table = new BesideTable(ID, report);
+        ConcurrentPutsTable table = new ConcurrentPutsTable(ID, report);
         // The snapshot has an event loop of its own, so that puts do not wait for its bytes in the client.
-        try (LoadClient reader = new LoadClient();
-                Duel duel = new Duel(arena, options, Pairing.ETCD_AND_OURS.sides(arena), 1, keys, VALUE_BYTES)) {
+        try (ClientEventLoop reader = new ClientEventLoop();
+                Comparison comparison = new Comparison(
+                        launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, keys, VALUE_BYTES)) {
             // Only once, as each put makes the store larger.
-            duel.inTurn(0, loads -> PutsBeside.warmUp(loads, options));
+            comparison.inTurn(0, loads -> ConcurrentPuts.warmUp(loads, options));
             for (int i = 0; i < options.alternations; i++) {
-                List<LoadResult> alone =
-                        duel.inTurn(i, loads -> Arena.require(loads.over(reader).snapshot(LIMIT)));
+                List<LoadResult> alone = comparison.inTurn(
+                        i, loads -> ServerLauncher.require(loads.over(reader).snapshot(LIMIT)));
                 double etcd = alone.get(0).megabytesPerSecond();
                 double ours = alone.get(1).megabytesPerSecond();
                 etcdAlone.add(etcd);
                 oursAlone.add(ours);
                 ratios.add(ours / etcd);
-                table.add(duel.inTurn(
+                table.add(comparison.inTurn(
                         i,
-                        loads -> PutsBeside.measure(
+                        loads -> ConcurrentPuts.measure(
                                 loads, options, () -> loads.over(reader).snapshot(LIMIT))));
             }
         }

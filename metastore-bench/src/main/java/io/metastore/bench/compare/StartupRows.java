@@ -1,8 +1,8 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.ServerProcess;
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.load.KeySpace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,17 +19,17 @@ final class StartupRows implements RowGroup {
     }
 
     @Override
-    public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         List<List<Double>> ready = List.of(new ArrayList<>(), new ArrayList<>());
         List<List<Double>> firstPut = List.of(new ArrayList<>(), new ArrayList<>());
         for (int i = 0; i < options.alternations; i++) {
             for (int c = 0; c < 2; c++) {
-                ServerProcess server = arena.startFresh(arena.contenders().get(c));
-                Arena.require(arena.loads(server, new KeySpace("bench/first/", 1), 256)
+                ServerProcess server = launcher.startFresh(launcher.programs().get(c));
+                ServerLauncher.require(launcher.loads(server, new KeySpace("bench/first/", 1), 256)
                         .fill(1, 1, Duration.ofSeconds(30)));
                 firstPut.get(c).add((System.nanoTime() - server.startNanos()) / 1e9);
                 ready.get(c).add(server.untilReady().toNanos() / 1e9);
-                arena.stop(server);
+                launcher.stop(server);
             }
         }
         report.add(new MeasureRow(

@@ -1,8 +1,8 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.ServerProcess;
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
@@ -23,20 +23,20 @@ final class StreamRows implements RowGroup {
     }
 
     @Override
-    public void run(Arena arena, CompareOptions options, Set<String> chosen, Report report) {
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
         List<List<Double>> rates = List.of(new ArrayList<>(), new ArrayList<>());
         List<List<Double>> growth = List.of(new ArrayList<>(), new ArrayList<>());
         for (int c = 0; c < 2; c++) {
-            ServerProcess server = arena.startFresh(arena.contenders().get(c));
-            Loads loads = arena.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);
-            Arena.require(loads.fill(100, 16, Duration.ofMinutes(30)));
-            Arena.require(loads.stream(options.warmup()));
+            ServerProcess server = launcher.startFresh(launcher.programs().get(c));
+            Loads loads = launcher.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);
+            ServerLauncher.require(loads.fill(100, 16, Duration.ofMinutes(30)));
+            ServerLauncher.require(loads.stream(options.warmup()));
             for (int i = 0; i < options.alternations; i++) {
-                LoadResult stream = Arena.require(loads.stream(Duration.ZERO));
+                LoadResult stream = ServerLauncher.require(loads.stream(Duration.ZERO));
                 rates.get(c).add(stream.megabytesPerSecond());
                 growth.get(c).add((bytes(stream, "rss_most_bytes") - bytes(stream, "rss_before_bytes")) / 1048576);
             }
-            arena.stop(server);
+            launcher.stop(server);
         }
         report.add(new MeasureRow(ID, "MB/s", Spread.of(rates.get(0)), Spread.of(rates.get(1)), null));
         report.add(new MeasureRow(

@@ -9,6 +9,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -76,7 +77,8 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
     private WatchResponse take() throws InterruptedException {
         Supplier<WatchResponse> next = told.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
         if (next == null) {
-            throw new IllegalStateException("no watch response within %d s".formatted(PATIENCE_SECONDS));
+            throw new IllegalStateException(
+                    String.format(Locale.ROOT, "no watch response within %d s", PATIENCE_SECONDS));
         }
         return next.get();
     }

@@ -1,7 +1,7 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
-import io.metastore.bench.http2.MessageEncoder;
+import io.metastore.bench.client.http2.ByteSink;
+import io.metastore.bench.client.http2.MessageEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.function.UnaryOperator;
 

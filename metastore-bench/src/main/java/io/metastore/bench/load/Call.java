@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.MessageEncoder;
+import io.metastore.bench.client.http2.MessageEncoder;
 import org.jspecify.annotations.Nullable;
 
 /** The unary calls that one slot makes, one after another: {@link #next}, encode, then the reply. Event loop only. */

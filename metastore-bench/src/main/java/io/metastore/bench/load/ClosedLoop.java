@@ -1,10 +1,11 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.Http2Connection;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.measure.Latency;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -18,7 +19,7 @@ final class ClosedLoop {
     private static final Duration DRAIN_LIMIT = Duration.ofSeconds(10);
     private static final Duration EMPTY_LIMIT = Duration.ofSeconds(10);
 
-    private final LoadClient client;
+    private final ClientEventLoop client;
     private final Consumer<ClosedLoop> opening;
     private final CountDownLatch ended;
 
@@ -26,7 +27,7 @@ final class ClosedLoop {
     /** Where results go: a window that nobody reads before and after the measurement. */
     private Window window = new Window();
 
-    ClosedLoop(LoadClient client, List<Http2Connection> connections, Workload workload, int inFlight) {
+    ClosedLoop(ClientEventLoop client, List<Http2Connection> connections, Workload workload, int inFlight) {
         this(client, inFlight, loop -> {
             for (int i = 0; i < inFlight; i++) {
                 Http2Connection connection = connections.get(i % connections.size());
@@ -37,15 +38,17 @@ final class ClosedLoop {
         long most = (inFlight + connections.size() - 1L) / connections.size();
         for (Http2Connection connection : connections) {
             if (most > connection.maxConcurrentStreams()) {
-                throw new IllegalArgumentException(
-                        "the server allows %d calls on a connection, not %d: use more connections"
-                                .formatted(connection.maxConcurrentStreams(), most));
+                throw new IllegalArgumentException(String.format(
+                        Locale.ROOT,
+                        "the server allows %d calls on a connection, not %d: use more connections",
+                        connection.maxConcurrentStreams(),
+                        most));
             }
         }
     }
 
     /** @param opening begins that many slots of this loop; on the event loop */
-    ClosedLoop(LoadClient client, int inFlight, Consumer<ClosedLoop> opening) {
+    ClosedLoop(ClientEventLoop client, int inFlight, Consumer<ClosedLoop> opening) {
         this.client = client;
         this.opening = opening;
         this.ended = new CountDownLatch(inFlight);

@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 import org.jspecify.annotations.Nullable;
 
 /** Asks for the current revision, then compacts to it and waits until that is physically done. For one slot. */

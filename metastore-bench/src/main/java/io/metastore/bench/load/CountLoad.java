@@ -1,6 +1,7 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the first page of the whole key space; the reply must count all its keys. */
@@ -40,7 +41,9 @@ final class CountLoad implements UnaryWorkload {
             @Override
             public @Nullable String check(byte[] bytes, int offset, int length) {
                 long count = cursor.over(bytes, offset, length).find(REPLY_COUNT);
-                return count == keys.count() ? null : "counted %d keys, not %d".formatted(count, keys.count());
+                return count == keys.count()
+                        ? null
+                        : String.format(Locale.ROOT, "counted %d keys, not %d", count, keys.count());
             }
         };
     }

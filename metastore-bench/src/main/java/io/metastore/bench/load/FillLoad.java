@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 
 /** Puts every key of the key space once, in number order, several to a transaction. An operation is a key. */
 final class FillLoad implements UnaryWorkload {

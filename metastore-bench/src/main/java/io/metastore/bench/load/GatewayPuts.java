@@ -1,7 +1,7 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http1.PostConnection;
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http1.PostConnection;
+import io.metastore.bench.client.http2.ByteSink;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 import java.util.SplittableRandom;
 
 /** Gets single random keys of a filled key space. A reply too short to hold the value is an error. */

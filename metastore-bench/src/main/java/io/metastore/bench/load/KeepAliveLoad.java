@@ -1,8 +1,8 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
-import io.metastore.bench.http2.GrpcStream;
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.ByteSink;
+import io.metastore.bench.client.http2.GrpcStream;
+import io.metastore.bench.client.http2.Http2Connection;
 import java.util.List;
 
 /** Keep-alives of granted leases in turn: each slot is a stream with one request under way. */

@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 import java.nio.charset.StandardCharsets;
 
 /** Keys numbered 0 to count - 1: a prefix and ten digits, so that all have one length and byte order is number order. */

@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 import org.jspecify.annotations.Nullable;
 
 /** Grants a lease, revokes it, and so on; each is an operation. */

@@ -1,7 +1,7 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.Endpoint;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Endpoint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class LoadOptions {
             throw new IllegalArgumentException("connections: " + connections);
         }
         return new LoadTarget(
-                new LoadClient(), endpoints.stream().map(Endpoint::parse).toList(), connections, serverPids);
+                new ClientEventLoop(), endpoints.stream().map(Endpoint::parse).toList(), connections, serverPids);
     }
 
     Loads loads(LoadTarget target) {

@@ -1,10 +1,10 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http1.PostConnection;
-import io.metastore.bench.http2.Access;
-import io.metastore.bench.http2.Endpoint;
-import io.metastore.bench.http2.Http2Connection;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http1.PostConnection;
+import io.metastore.bench.client.http2.Access;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.ProcessUsage;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import java.util.List;
  * processes they are, if that is known.
  */
 public record LoadTarget(
-        LoadClient client, List<Endpoint> endpoints, int connectionCount, List<Long> serverPids, Access access)
+        ClientEventLoop client, List<Endpoint> endpoints, int connectionCount, List<Long> serverPids, Access access)
         implements AutoCloseable {
 
     public LoadTarget {
@@ -27,7 +27,7 @@ public record LoadTarget(
     }
 
     /** Servers that are reached in the clear. */
-    public LoadTarget(LoadClient client, List<Endpoint> endpoints, int connectionCount, List<Long> serverPids) {
+    public LoadTarget(ClientEventLoop client, List<Endpoint> endpoints, int connectionCount, List<Long> serverPids) {
         this(client, endpoints, connectionCount, serverPids, Access.PLAIN);
     }
 
@@ -36,7 +36,7 @@ public record LoadTarget(
      *
      * @param serverPid 0 if it is not known
      */
-    public static LoadTarget of(LoadClient client, Endpoint endpoint, int connections, long serverPid) {
+    public static LoadTarget of(ClientEventLoop client, Endpoint endpoint, int connections, long serverPid) {
         return new LoadTarget(client, List.of(endpoint), connections, serverPid == 0 ? List.of() : List.of(serverPid));
     }
 
@@ -46,7 +46,7 @@ public record LoadTarget(
     }
 
     /** The same, on the event loop of another client. */
-    LoadTarget over(LoadClient other) {
+    LoadTarget over(ClientEventLoop other) {
         return new LoadTarget(other, endpoints, connectionCount, serverPids, access);
     }
 

@@ -1,8 +1,8 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http1.PostConnection;
-import io.metastore.bench.http2.Http2Connection;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http1.PostConnection;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.measure.CpuSample;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -210,7 +210,7 @@ public final class Loads {
     }
 
     /** The same loads on the event loop of another client. */
-    public Loads over(LoadClient other) {
+    public Loads over(ClientEventLoop other) {
         return new Loads(target.over(other), keys, valueBytes);
     }
 

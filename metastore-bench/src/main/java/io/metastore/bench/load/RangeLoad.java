@@ -1,6 +1,7 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
+import java.util.Locale;
 import java.util.SplittableRandom;
 
 /** Reads pages of a fixed number of keys, from a random key on. */
@@ -15,7 +16,8 @@ final class RangeLoad implements UnaryWorkload, Call {
 
     RangeLoad(KeySpace keys, int valueBytes, int pageKeys, long seed) {
         if (pageKeys < 1 || pageKeys > keys.count()) {
-            throw new IllegalArgumentException("pages of %d keys, of %d".formatted(pageKeys, keys.count()));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "pages of %d keys, of %d", pageKeys, keys.count()));
         }
         this.keys = keys;
         this.valueBytes = valueBytes;

@@ -1,7 +1,8 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.GrpcStream;
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.GrpcStream;
+import io.metastore.bench.client.http2.Http2Connection;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** One call in flight: when it ends, the next one begins. Event loop only. */
@@ -62,7 +63,8 @@ final class Slot extends GrpcStream implements LoadSlot {
         } else if (fault != null) {
             loop.failed(fault);
         } else if (replyBytes < call.leastReplyBytes()) {
-            loop.failed("reply of %d bytes, at least %d expected".formatted(replyBytes, call.leastReplyBytes()));
+            loop.failed(String.format(
+                    Locale.ROOT, "reply of %d bytes, at least %d expected", replyBytes, call.leastReplyBytes()));
         } else {
             loop.completed(startNanos, now, call.operations(), replyBytes);
         }

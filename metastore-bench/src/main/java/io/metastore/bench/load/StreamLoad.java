@@ -1,13 +1,14 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.GrpcStream;
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.GrpcStream;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.ProcessUsage;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -115,7 +116,7 @@ final class StreamLoad {
             if (grpcStatus != 0) {
                 window.error("status " + grpcStatus + ": " + message);
             } else if (received != keys.count()) {
-                window.error("%d keys streamed, not %d".formatted(received, keys.count()));
+                window.error(String.format(Locale.ROOT, "%d keys streamed, not %d", received, keys.count()));
             }
             window.operations += received;
             ended.countDown();

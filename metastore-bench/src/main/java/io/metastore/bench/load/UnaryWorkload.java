@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.Http2Connection;
 
 /** A load of unary calls. */
 interface UnaryWorkload extends Workload {

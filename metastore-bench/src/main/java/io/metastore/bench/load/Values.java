@@ -1,6 +1,6 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 

@@ -1,12 +1,13 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -60,13 +61,13 @@ final class WatchLoad {
         });
         try {
             if (!tally.created.await(CREATE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException("%d of %d watchers were not created within %d s: %s"
-                        .formatted(
-                                tally.created.getCount(),
-                                plan.watchers(),
-                                CREATE_LIMIT.toSeconds(),
-                                target.client()
-                                        .call(() -> tally.window.errorTexts().toString())));
+                throw new IllegalStateException(String.format(
+                        Locale.ROOT,
+                        "%d of %d watchers were not created within %d s: %s",
+                        tally.created.getCount(),
+                        plan.watchers(),
+                        CREATE_LIMIT.toSeconds(),
+                        target.client().call(() -> tally.window.errorTexts().toString())));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,17 +1,23 @@
 package io.metastore.bench.load;
 
+import java.util.Locale;
+
 /** Who watches what: watchers spread evenly over prefixes and over streams; each put goes to the next prefix. */
 public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes) {
     private static final int KEYS_PER_PREFIX = 100;
 
     public WatchPlan {
         if (watchers < 1 || prefixes < 1 || streams < 1 || streams > watchers || watchers % prefixes != 0) {
-            throw new IllegalArgumentException(
-                    "%d watchers on %d prefixes over %d streams: watchers must be a multiple of prefixes, streams not more"
-                            .formatted(watchers, prefixes, streams));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "%d watchers on %d prefixes over %d streams: watchers must be a multiple of prefixes, streams not more",
+                    watchers,
+                    prefixes,
+                    streams));
         }
         if (valueBytes < Long.BYTES) {
-            throw new IllegalArgumentException("a watched value holds its time, %d bytes".formatted(Long.BYTES));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "a watched value holds its time, %d bytes", Long.BYTES));
         }
     }
 
@@ -20,7 +26,7 @@ public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes)
     }
 
     String prefix(int number) {
-        return "bench/watch/%06d/".formatted(number % prefixes);
+        return String.format(Locale.ROOT, "bench/watch/%06d/", number % prefixes);
     }
 
     KeySpace keys(int number) {

@@ -1,8 +1,8 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.http2.ByteSink;
-import io.metastore.bench.http2.GrpcStream;
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.ByteSink;
+import io.metastore.bench.client.http2.GrpcStream;
+import io.metastore.bench.client.http2.Http2Connection;
 
 /** One watch stream: creates its watchers, and takes the responses apart without allocating. Event loop only. */
 public abstract class WatchStream extends GrpcStream {

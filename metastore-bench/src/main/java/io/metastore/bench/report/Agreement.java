@@ -52,7 +52,8 @@ final class Agreement {
         return Markdown.table(
                         List.of("row", "ratio before", "ratio now", "difference"),
                         pairs.stream().map(Pair::cells).toList())
-                + "\n%d of %d ratios are within %d %%\n".formatted(near, pairs.size(), TOLERANCE_PERCENT)
+                + String.format(
+                        Locale.ROOT, "\n%d of %d ratios are within %d %%\n", near, pairs.size(), TOLERANCE_PERCENT)
                 + (alone.isEmpty() ? "" : "In one run only: " + String.join(", ", alone.keySet()) + "\n");
     }
 }

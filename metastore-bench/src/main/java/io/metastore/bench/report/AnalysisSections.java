@@ -1,9 +1,10 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** What the figures say when they are put beside each other, and what the server took for them. */
@@ -56,16 +57,17 @@ final class AnalysisSections {
             return List.of(all.isEmpty() ? "nothing to compare with: no etcd was measured" : "in no row of this run");
         }
         List<String> lines = new ArrayList<>();
-        lines.add("%d of %d rows, the farthest first: %s"
-                .formatted(
-                        chosen.size(),
-                        all.size(),
-                        String.join(
-                                ", ",
-                                chosen.stream()
-                                        .limit(MOST_NAMED)
-                                        .map(Comparisons.Comparison::text)
-                                        .toList())));
+        lines.add(String.format(
+                Locale.ROOT,
+                "%d of %d rows, the farthest first: %s",
+                chosen.size(),
+                all.size(),
+                String.join(
+                        ", ",
+                        chosen.stream()
+                                .limit(MOST_NAMED)
+                                .map(Comparisons.Comparison::text)
+                                .toList())));
         return lines;
     }
 

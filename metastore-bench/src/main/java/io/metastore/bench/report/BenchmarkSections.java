@@ -1,6 +1,6 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -120,7 +120,7 @@ final class BenchmarkSections {
         List<List<String>> rows = new ArrayList<>();
         List<List<String>> others = new ArrayList<>();
         for (int clients : profile.clients()) {
-            String title = "%,d".formatted(clients);
+            String title = String.format(Locale.ROOT, "%,d", clients);
             rows.add(curveRow(recording, title, PUT_AND_GET, "-clients-" + clients));
             others.add(curveRow(recording, title, TXN_AND_LEASE, "-clients-" + clients));
         }
@@ -135,7 +135,7 @@ final class BenchmarkSections {
         List<List<String>> rows = new ArrayList<>();
         List<List<String>> others = new ArrayList<>();
         for (int clients : profile.clients()) {
-            String title = "%,d".formatted(clients);
+            String title = String.format(Locale.ROOT, "%,d", clients);
             rows.add(curveRow(recording, title, PUT_AND_GET, "-three-" + clients));
             others.add(curveRow(recording, title, List.of("txn"), "-three-" + clients));
         }

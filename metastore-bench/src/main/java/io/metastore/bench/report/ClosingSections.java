@@ -2,6 +2,7 @@ package io.metastore.bench.report;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Commands, advice that follows from the figures, and what they do not show. */
@@ -126,7 +127,9 @@ final class ClosingSections {
                 .filter(row -> recording.runs(row, Recording.OURS).isEmpty()
                         || recording.failure(row, Recording.OURS).isPresent())
                 .count();
-        return """
+        return String.format(
+                Locale.ROOT,
+                """
                 ## Conclusion
 
                 - Rows in which MetaStore did more operations a second than etcd: %s
@@ -137,11 +140,11 @@ final class ClosingSections {
                 Whether that is enough for a purpose, its own workload on its own hardware has to say.
 
                 ---
-                """.formatted(
-                        rates.isEmpty() ? "none to compare" : "%d of %d".formatted(ahead, rates.size()),
-                        p99.isEmpty() ? "none to compare" : "%d of %d".formatted(prompter, p99.size()),
-                        failed,
-                        failures(recording));
+                """,
+                rates.isEmpty() ? "none to compare" : String.format(Locale.ROOT, "%d of %d", ahead, rates.size()),
+                p99.isEmpty() ? "none to compare" : String.format(Locale.ROOT, "%d of %d", prompter, p99.size()),
+                failed,
+                failures(recording));
     }
 
     /** A line for each: the tables show nothing of a failure that came after good rounds. */

@@ -1,6 +1,6 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import java.util.ArrayList;
 import java.util.List;
 

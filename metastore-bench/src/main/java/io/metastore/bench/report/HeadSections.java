@@ -1,8 +1,9 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** The report's first pages: what, where and how. */
 final class HeadSections {
@@ -87,13 +88,14 @@ final class HeadSections {
             return "MetaStore was measured alone: nothing here says how it compares.";
         }
         Spread spread = Spread.of(ratios);
-        return "over %d rows MetaStore did between %s and %s times as many operations a second as etcd, in the middle %s times; it was ahead in %d of them."
-                .formatted(
-                        ratios.size(),
-                        Numbers.text(spread.least()),
-                        Numbers.text(spread.most()),
-                        Numbers.text(spread.median()),
-                        ratios.stream().filter(ratio -> ratio > 1).count());
+        return String.format(
+                Locale.ROOT,
+                "over %d rows MetaStore did between %s and %s times as many operations a second as etcd, in the middle %s times; it was ahead in %d of them.",
+                ratios.size(),
+                Numbers.text(spread.least()),
+                Numbers.text(spread.most()),
+                Numbers.text(spread.median()),
+                ratios.stream().filter(ratio -> ratio > 1).count());
     }
 
     static String environment(Recording recording) {
@@ -163,10 +165,10 @@ final class HeadSections {
     }
 
     private static String repetition(Object seconds) {
-        return """
+        return String.format(Locale.ROOT, """
                 Each time a row begins, the keys of those before are deleted and compacted away. Beside etcd, the row that scatters
                 most then gets its rounds again, until each ratio has a standard error of %s %% or %d rounds, or the time is over:
                 `--repeat-seconds=%s` for each row. Resident memory is therefore of whatever ran before; the rows of value sizes come last.
-                """.formatted(Numbers.text(100 * Repetition.STEADY), Repetition.MOST_ROUNDS, seconds);
+                """, Numbers.text(100 * Repetition.STEADY), Repetition.MOST_ROUNDS, seconds);
     }
 }

@@ -1,6 +1,6 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import java.util.Locale;
 
 /** Numbers as people read them: three or four digits that count. */

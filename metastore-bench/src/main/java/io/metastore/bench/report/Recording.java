@@ -1,10 +1,11 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.measure.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -197,7 +198,8 @@ final class Recording {
         StringBuilder line = new StringBuilder(row);
         for (String contender : List.of(ETCD, OURS)) {
             spread(row, contender, Figure.PER_SECOND)
-                    .ifPresent(rate -> line.append(" | %s %.0f/s".formatted(contender, rate.median())));
+                    .ifPresent(
+                            rate -> line.append(String.format(Locale.ROOT, " | %s %.0f/s", contender, rate.median())));
             failure(row, contender).ifPresent(why -> line.append(" | %s: %s".formatted(contender, why)));
         }
         ratio(row, Figure.PER_SECOND)

@@ -22,7 +22,7 @@ final class Repetition {
     private Repetition() {}
 
     /** Empty if each is steady, has failed, has no ratios that could scatter, or has had its most rounds. */
-    static Optional<RowPlan> next(List<RowPlan> rows, Recording recording) {
+    static Optional<ReportScenario> next(List<ReportScenario> rows, Recording recording) {
         return rows.stream()
                 .filter(row -> !recording.hasFailed(row.id()))
                 .filter(row -> recording.runs(row.id(), Recording.OURS).size() + row.rounds() <= MOST_ROUNDS)
@@ -31,7 +31,7 @@ final class Repetition {
     }
 
     /** The standard error of the median ratio of the rates, as a share of it; 0 with fewer than two ratios. */
-    private static double uncertainty(RowPlan row, Recording recording) {
+    private static double uncertainty(ReportScenario row, Recording recording) {
         List<Double> ratios = recording.ratios(row.id(), Figure.PER_SECOND);
         int rounds = ratios.size();
         if (rounds < 2) {

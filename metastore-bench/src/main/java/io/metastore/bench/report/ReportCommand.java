@@ -1,15 +1,16 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.ArenaOptions;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.Environment;
-import io.metastore.bench.http2.Endpoint;
+import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.cluster.Environment;
+import io.metastore.bench.cluster.LaunchOptions;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProgram;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -64,79 +65,83 @@ public final class ReportCommand implements Callable<Integer> {
     }
 
     private Recording measure() throws IOException {
-        List<Contender> contenders = new ArrayList<>();
+        List<ServerProgram> programs = new ArrayList<>();
         if (options.endpoint == null) {
             options.etcd()
-                    .ifPresent(etcd -> contenders.add(
-                            new Contender(Recording.ETCD, etcd, options.etcdArguments).tellingOfCollections()));
-            contenders.add(Contender.of(Recording.OURS, options.metastore, Contender.BUILT, options.metastoreArguments)
-                    .tellingOfCollections());
+                    .ifPresent(etcd -> programs.add(
+                            new ServerProgram(Recording.ETCD, etcd, options.etcdArguments).withGcLogging()));
+            programs.add(
+                    ServerProgram.of(Recording.OURS, options.metastore, ServerProgram.BUILT, options.metastoreArguments)
+                            .withGcLogging());
         }
         Profile profile = options.profile();
         long start = System.nanoTime();
-        try (Arena arena = new Arena(new ArenaOptions(options.workDir, QUOTA_BYTES, 4), contenders)) {
-            List<Contestant> contestants = new ArrayList<>();
-            Map<String, Object> environment = new LinkedHashMap<>(Environment.describe(arena));
-            for (Contender contender : contenders) {
-                if (contender.name().equals(Recording.OURS)) {
-                    environment.put("release", contender.release().orElse("unknown release"));
+        try (ServerLauncher launcher =
+                new ServerLauncher(new LaunchOptions(options.workDir, QUOTA_BYTES, 4), programs)) {
+            List<ServerUnderTest> servers = new ArrayList<>();
+            Map<String, Object> environment = new LinkedHashMap<>(Environment.describe(launcher));
+            for (ServerProgram program : programs) {
+                if (program.name().equals(Recording.OURS)) {
+                    environment.put("release", program.release().orElse("unknown release"));
                 }
             }
-            Recording recording = Recording.begin(profile, names(contenders), environment);
+            Recording recording = Recording.begin(profile, names(programs), environment);
             recording.put(Recording.REPEAT_SECONDS, options.repeatTime().toSeconds());
             if (options.endpoint != null) {
-                contestants.add(Contestant.running(Endpoint.parse(options.endpoint), options.serverPid));
+                servers.add(ServerUnderTest.running(Endpoint.parse(options.endpoint), options.serverPid));
                 recording.skip(RestartRuns.ID, "the server was running before");
             } else if (options.chosen(RestartRuns.ID)) {
-                RestartRuns.run(arena, profile.rounds(), recording);
+                RestartRuns.run(launcher, profile.rounds(), recording);
             } else {
                 recording.skip(RestartRuns.ID, "not chosen for this run");
             }
-            for (Contender contender : contenders) {
-                contestants.add(Contestant.leaderOf(arena.startCluster(contender, 1), arena));
+            for (ServerProgram program : programs) {
+                servers.add(ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher));
             }
-            measure(contestants, profile, arena, recording);
-            arena.stopAll();
-            measureThree(contenders, profile, arena, recording);
+            measure(servers, profile, launcher, recording);
+            launcher.stopAll();
+            measureThree(programs, profile, launcher, recording);
             if (options.chosen("jmh")) {
-                MicroBenchmarks.run(profile, arena.dir(), recording);
+                MicroBenchmarks.run(profile, launcher.dir(), recording);
             }
-            recording.environment("duration", "%.1f minutes".formatted((System.nanoTime() - start) / 60e9));
+            recording.environment(
+                    "duration", String.format(Locale.ROOT, "%.1f minutes", (System.nanoTime() - start) / 60e9));
             return recording;
         }
     }
 
-    private void measure(List<Contestant> contestants, Profile profile, Arena arena, Recording recording) {
-        Measurement measurement = new Measurement(contestants, profile, options::chosen, arena.dir());
+    private void measure(List<ServerUnderTest> servers, Profile profile, ServerLauncher launcher, Recording recording) {
+        ReportRows measurement = new ReportRows(servers, profile, options::chosen, launcher.dir());
         measurement.warmUp(1);
-        contestants.forEach(one -> recording.putResources(one.name(), "before", one.resources()));
-        measurement.run(RowPlan.of(profile), options.repeatTime(), recording);
-        measurement.run(RowPlan.ofValueSizes(profile), options.repeatTime(), recording);
-        contestants.forEach(one -> recording.putResources(one.name(), "after", one.resources()));
+        servers.forEach(one -> recording.putResources(one.name(), "before", one.resources()));
+        measurement.run(ReportScenario.of(profile), options.repeatTime(), recording);
+        measurement.run(ReportScenario.ofValueSizes(profile), options.repeatTime(), recording);
+        servers.forEach(one -> recording.putResources(one.name(), "after", one.resources()));
         measurement.cleanUp();
     }
 
     /** Clusters of three, all members on this machine. */
-    private void measureThree(List<Contender> contenders, Profile profile, Arena arena, Recording recording) {
-        List<RowPlan> rows = RowPlan.ofThree(profile);
-        if (contenders.isEmpty()) {
+    private void measureThree(
+            List<ServerProgram> programs, Profile profile, ServerLauncher launcher, Recording recording) {
+        List<ReportScenario> rows = ReportScenario.ofThree(profile);
+        if (programs.isEmpty()) {
             rows.forEach(row -> recording.skip(row.id(), "the server was running before"));
-        } else if (rows.stream().map(RowPlan::id).noneMatch(options::chosen)) {
+        } else if (rows.stream().map(ReportScenario::id).noneMatch(options::chosen)) {
             rows.forEach(row -> recording.skip(row.id(), "not chosen for this run"));
         } else {
-            List<Contestant> leaders = contenders.stream()
-                    .map(contender -> Contestant.leaderOf(arena.startCluster(contender, 3), arena))
+            List<ServerUnderTest> leaders = programs.stream()
+                    .map(program -> ServerUnderTest.leaderOf(launcher.startCluster(program, 3), launcher))
                     .toList();
-            Measurement measurement = new Measurement(leaders, profile, options::chosen, arena.dir());
+            ReportRows measurement = new ReportRows(leaders, profile, options::chosen, launcher.dir());
             measurement.warmUp(3);
             measurement.run(rows, options.repeatTime(), recording);
-            arena.stopAll();
+            launcher.stopAll();
         }
     }
 
-    private static List<String> names(List<Contender> contenders) {
-        return contenders.isEmpty()
+    private static List<String> names(List<ServerProgram> programs) {
+        return programs.isEmpty()
                 ? List.of(Recording.OURS)
-                : contenders.stream().map(Contender::name).toList();
+                : programs.stream().map(ServerProgram::name).toList();
     }
 }

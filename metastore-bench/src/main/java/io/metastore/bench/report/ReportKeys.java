@@ -1,7 +1,7 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LoadTarget;
 import io.metastore.bench.load.Loads;
@@ -28,10 +28,10 @@ final class ReportKeys {
      *
      * @throws IllegalStateException if the server refuses either
      */
-    static void erase(Contestant contestant) {
-        try (LoadTarget target = LoadTarget.of(new LoadClient(), contestant.endpoint(), 1, contestant.pid())) {
+    static void erase(ServerUnderTest server) {
+        try (LoadTarget target = LoadTarget.of(new ClientEventLoop(), server.endpoint(), 1, server.pid())) {
             Loads loads = new Loads(target, new KeySpace(ROOT, 1), 0);
-            Arena.require(loads.deletePrefix(PAGE_KEYS, LIMIT));
+            ServerLauncher.require(loads.deletePrefix(PAGE_KEYS, LIMIT));
             loads.ensureCompacted(LIMIT);
         }
     }

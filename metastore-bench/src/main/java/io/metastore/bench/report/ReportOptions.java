@@ -1,6 +1,6 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Contender;
+import io.metastore.bench.cluster.ServerProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -126,6 +126,6 @@ final class ReportOptions {
             return Optional.of(etcd.toAbsolutePath());
         }
         String dir = System.getenv("METASTORE_ETCD_BIN");
-        return Contender.find(Recording.ETCD, dir == null ? List.of() : List.of(Path.of(dir, Recording.ETCD)));
+        return ServerProgram.find(Recording.ETCD, dir == null ? List.of() : List.of(Path.of(dir, Recording.ETCD)));
     }
 }

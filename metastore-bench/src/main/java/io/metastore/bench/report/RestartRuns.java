@@ -1,8 +1,8 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.ServerProcess;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
 import java.time.Duration;
@@ -19,37 +19,37 @@ final class RestartRuns {
 
     private RestartRuns() {}
 
-    static void run(Arena arena, int rounds, Recording recording) {
+    static void run(ServerLauncher launcher, int rounds, Recording recording) {
         recording.command(ID, "report --only=" + ID);
         for (int i = 0; i < rounds; i++) {
-            for (Contender contender : arena.contenders()) {
+            for (ServerProgram program : launcher.programs()) {
                 try {
-                    recording.addRun(ID, contender.name(), run(arena, contender));
+                    recording.addRun(ID, program.name(), run(launcher, program));
                 } catch (IllegalStateException e) {
-                    recording.fail(ID, contender.name(), String.valueOf(e.getMessage()));
+                    recording.fail(ID, program.name(), String.valueOf(e.getMessage()));
                 }
             }
         }
     }
 
-    private static Map<String, Object> run(Arena arena, Contender contender) {
+    private static Map<String, Object> run(ServerLauncher launcher, ServerProgram program) {
         Map<String, Object> times = new LinkedHashMap<>();
         KeySpace keys = new KeySpace("bench/key/", KEYS);
-        ServerProcess fresh = arena.startFresh(contender);
-        Arena.require(
-                arena.loads(fresh, new KeySpace("bench/first/", 1), VALUE_BYTES).fill(1, 1, LIMIT));
+        ServerProcess fresh = launcher.startFresh(program);
+        ServerLauncher.require(launcher.loads(fresh, new KeySpace("bench/first/", 1), VALUE_BYTES)
+                .fill(1, 1, LIMIT));
         times.put("first_put_s", sinceStart(fresh));
         times.put("ready_s", fresh.untilReady().toNanos() / 1e9);
-        Arena.require(arena.loads(fresh, keys, VALUE_BYTES).fill(1, 16, LIMIT));
-        arena.stop(fresh);
+        ServerLauncher.require(launcher.loads(fresh, keys, VALUE_BYTES).fill(1, 16, LIMIT));
+        launcher.stop(fresh);
 
-        ServerProcess again = arena.startAgain(fresh);
-        Arena.require(
-                arena.loads(again, keys, VALUE_BYTES).get(new Loads.Plan(1, Duration.ZERO, Duration.ofMillis(1))));
+        ServerProcess again = launcher.restart(fresh);
+        ServerLauncher.require(
+                launcher.loads(again, keys, VALUE_BYTES).get(new Loads.Plan(1, Duration.ZERO, Duration.ofMillis(1))));
         times.put("restart_first_get_s", sinceStart(again));
         times.put("restart_ready_s", again.untilReady().toNanos() / 1e9);
-        arena.stop(again);
-        arena.delete(again.dir());
+        launcher.stop(again);
+        launcher.delete(again.dir());
         return new LinkedHashMap<>(Map.of("details", times));
     }
 

@@ -1,8 +1,9 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.arena.Spread;
+import io.metastore.bench.cluster.Spread;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** The workloads, one after another. */
@@ -31,8 +32,11 @@ final class ResultSections {
         return section("1. Large-Scale Load Test")
                 + parameters(
                         "Concurrent clients: 50, and 100 in the second table, on one connection",
-                        "Operations per client: %,d pairs of a PUT of a new key and a GET of it".formatted(pairs),
-                        "Total operations: %,d pairs".formatted(50 * pairs),
+                        String.format(
+                                Locale.ROOT,
+                                "Operations per client: %,d pairs of a PUT of a new key and a GET of it",
+                                pairs),
+                        String.format(Locale.ROOT, "Total operations: %,d pairs", 50 * pairs),
                         "Operation mix: 50% PUT, 50% GET")
                 + results(counts(new MeasureTable(recording, "w1"), "pairs/s", Headline.publishedOf("w1"))
                         .latencyAndCost("49.26 / 133.57"))
@@ -122,14 +126,17 @@ final class ResultSections {
                         "Total events: see the tables; all must come, once and in order, or the row fails"))
                 .append("**Results:**\n");
         for (int watchers : profile.watchers()) {
-            out.append(watchTable(recording, "w4-" + watchers, "%,d watchers of a key each".formatted(watchers)));
-            out.append(
-                    watchTable(recording, "w4-prefix-" + watchers, "%,d watchers of one prefix".formatted(watchers)));
+            out.append(watchTable(
+                    recording, "w4-" + watchers, String.format(Locale.ROOT, "%,d watchers of a key each", watchers)));
+            out.append(watchTable(
+                    recording,
+                    "w4-prefix-" + watchers,
+                    String.format(Locale.ROOT, "%,d watchers of one prefix", watchers)));
         }
         return out
                 + watchTable(
                         recording,
-                        RowPlan.BUSY_WATCH,
+                        ReportScenario.BUSY_WATCH,
                         "100 watchers of one prefix on a stream each, and 50 clients that put")
                 + chart(recording, Charts.WATCH, "events a second by watchers of one prefix")
                 + analysis(
@@ -161,9 +168,10 @@ final class ResultSections {
         int each = profile.share(1_000);
         return section("5. Transaction Throughput Test")
                 + parameters(
-                        "Total transactions: %,d, each creating a key that is absent".formatted(10 * each),
+                        String.format(
+                                Locale.ROOT, "Total transactions: %,d, each creating a key that is absent", 10 * each),
                         "Concurrent clients: 10 on one connection",
-                        "Transactions per client: %,d".formatted(each))
+                        String.format(Locale.ROOT, "Transactions per client: %,d", each))
                 + results(new MeasureTable(recording, "w5")
                         .line("Successful transactions", Figure.COUNT)
                         .line("Failed transactions", Figure.ERRORS)
@@ -180,8 +188,12 @@ final class ResultSections {
         int keys = profile.share(2_000);
         return section("6. Compaction Test")
                 + parameters(
-                        "%,d PUT, %,d overwriting PUT, a compaction that is waited for, %,d GET"
-                                .formatted(keys, keys, Math.max(500, keys / 10)),
+                        String.format(
+                                Locale.ROOT,
+                                "%,d PUT, %,d overwriting PUT, a compaction that is waited for, %,d GET",
+                                keys,
+                                keys,
+                                Math.max(500, keys / 10)),
                         "Concurrent clients: 1")
                 + results(table.line(
                                 "Compaction, ms",
@@ -193,8 +205,10 @@ final class ResultSections {
 
     private static String restart(Recording recording) {
         return section("7. Restart Test")
-                + parameters("A fresh member, and the same member again with %,d keys of 256 bytes"
-                        .formatted(RestartRuns.KEYS))
+                + parameters(String.format(
+                        Locale.ROOT,
+                        "A fresh member, and the same member again with %,d keys of 256 bytes",
+                        RestartRuns.KEYS))
                 + results(new MeasureTable(recording, RestartRuns.ID)
                         .line("Fresh member to ready, s", Figure.detail("ready_s"), "0.8 / 1.2")
                         .line("Fresh member to first put, s", Figure.detail("first_put_s"))

@@ -1,7 +1,7 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.ServerProcess;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
@@ -17,11 +17,11 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, size, SMALL_VALUE);
-            Arena.require(loads.fill(100, 16, FILL_LIMIT));
+            ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
             return List.of(
                     point(size, "put", warm(bench, plan -> loads.put(plan))),
                     point(size, "get", warm(bench, plan -> loads.get(plan))),
-                    point(size, "count", Arena.require(loads.count(500, bench.plan(4)))));
+                    point(size, "count", ServerLauncher.require(loads.count(500, bench.plan(4)))));
         }
     },
 
@@ -30,10 +30,10 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 64, size);
-            Arena.require(loads.fill(1, 4, FILL_LIMIT));
+            ServerLauncher.require(loads.fill(1, 4, FILL_LIMIT));
             return List.of(
-                    point(size, "put", Arena.require(loads.put(bench.plan(16)))),
-                    point(size, "get", Arena.require(loads.get(bench.plan(16)))));
+                    point(size, "put", ServerLauncher.require(loads.put(bench.plan(16)))),
+                    point(size, "get", ServerLauncher.require(loads.get(bench.plan(16)))));
         }
     },
 
@@ -41,11 +41,11 @@ enum Curve {
     CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
-            Arena.require(bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_LIMIT));
+            ServerLauncher.require(bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_LIMIT));
             Loads loads = bench.loads(size, 10_000, VALUE);
             return List.of(
-                    point(size, "put", Arena.require(loads.put(bench.plan(size)))),
-                    point(size, "get", Arena.require(loads.get(bench.plan(size)))));
+                    point(size, "put", ServerLauncher.require(loads.put(bench.plan(size)))),
+                    point(size, "get", ServerLauncher.require(loads.get(bench.plan(size)))));
         }
     },
 
@@ -55,7 +55,8 @@ enum Curve {
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
             WatchPlan watch = new WatchPlan(size, size, Math.min(size, 1_000), VALUE);
-            return List.of(point(size, "put and event", Arena.require(loads.watch(watch, bench.plan(IN_FLIGHT)))));
+            return List.of(
+                    point(size, "put and event", ServerLauncher.require(loads.watch(watch, bench.plan(IN_FLIGHT)))));
         }
     },
 
@@ -64,14 +65,17 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
-            LoadResult granted = Arena.require(loads.grant(TTL_SECONDS, size, FILL_LIMIT));
+            LoadResult granted = ServerLauncher.require(loads.grant(TTL_SECONDS, size, FILL_LIMIT));
             return List.of(
                     point(size, "grant", granted),
-                    point(size, "grant or revoke", Arena.require(loads.lease(TTL_SECONDS, bench.plan(IN_FLIGHT)))),
+                    point(
+                            size,
+                            "grant or revoke",
+                            ServerLauncher.require(loads.lease(TTL_SECONDS, bench.plan(IN_FLIGHT)))),
                     point(
                             size,
                             "keep-alive",
-                            Arena.require(loads.keepAlive(TTL_SECONDS, 1_000, bench.plan(IN_FLIGHT)))));
+                            ServerLauncher.require(loads.keepAlive(TTL_SECONDS, 1_000, bench.plan(IN_FLIGHT)))));
         }
     },
 
@@ -81,12 +85,12 @@ enum Curve {
         List<Point> measure(Bench bench, int size) {
             int keys = Math.min(size, 10_000);
             Loads loads = bench.loads(CONNECTIONS, keys, VALUE);
-            Arena.require(loads.fill(100, 16, FILL_LIMIT));
-            Arena.require(loads.compact(FILL_LIMIT));
+            ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
+            ServerLauncher.require(loads.compact(FILL_LIMIT));
             for (int written = 0; written < size; written += keys) {
-                Arena.require(loads.fill(100, 16, FILL_LIMIT));
+                ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
             }
-            LoadResult compacted = Arena.require(loads.compact(FILL_LIMIT));
+            LoadResult compacted = ServerLauncher.require(loads.compact(FILL_LIMIT));
             return List.of(new Point(
                     label(),
                     size,
@@ -99,9 +103,9 @@ enum Curve {
     };
 
     /** A server, and how long it is looked at. */
-    record Bench(Arena arena, ServerProcess server, Duration warmup, Duration window) {
+    record Bench(ServerLauncher launcher, ServerProcess server, Duration warmup, Duration window) {
         Loads loads(int connections, int keys, int valueBytes) {
-            return arena.loads(server, connections, new KeySpace("bench/key/", keys), valueBytes);
+            return launcher.loads(server, connections, new KeySpace("bench/key/", keys), valueBytes);
         }
 
         Loads.Plan plan(int inFlight) {
@@ -160,6 +164,6 @@ enum Curve {
     }
 
     private static LoadResult warm(Bench bench, Load load) {
-        return Arena.require(load.run(bench.plan(IN_FLIGHT)));
+        return ServerLauncher.require(load.run(bench.plan(IN_FLIGHT)));
     }
 }

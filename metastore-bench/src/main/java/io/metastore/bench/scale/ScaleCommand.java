@@ -1,9 +1,9 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.arena.Arena;
-import io.metastore.bench.arena.ArenaOptions;
-import io.metastore.bench.arena.Contender;
-import io.metastore.bench.arena.ServerProcess;
+import io.metastore.bench.cluster.LaunchOptions;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.measure.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -73,14 +74,14 @@ public final class ScaleCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         PrintWriter out = spec.commandLine().getOut();
         List<Curve> chosen;
-        Contender contender;
+        ServerProgram program;
         try {
             if (!(windowSeconds > 0 && windowSeconds <= 600 && warmupSeconds >= 0 && warmupSeconds <= 600)) {
                 throw new IllegalArgumentException("seconds: %s, %s".formatted(windowSeconds, warmupSeconds));
             }
             chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();
-            contender = Contender.of("metastore", metastore, Contender.BUILT, metastoreArguments)
+            program = ServerProgram.of("metastore", metastore, ServerProgram.BUILT, metastoreArguments)
                     .with("--max-leases=0"); // the curve grants further ones beside its million
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
@@ -89,17 +90,19 @@ public final class ScaleCommand implements Callable<Integer> {
         List<String> leftOut = new ArrayList<>();
         out.println("| " + String.join(" | ", Point.COLUMNS) + " |");
         out.println("|" + " --- |".repeat(Point.COLUMNS.size()));
-        try (Arena arena = new Arena(new ArenaOptions(workDir, QUOTA_BYTES, 4), List.of(contender))) {
+        try (ServerLauncher launcher =
+                new ServerLauncher(new LaunchOptions(workDir, QUOTA_BYTES, 4), List.of(program))) {
             for (Curve curve : chosen) {
                 long begin = System.nanoTime();
                 Duration last = Duration.ZERO;
                 for (int size : curve.sizes(most)) {
                     Duration spent = Duration.ofNanos(System.nanoTime() - begin);
                     if (spent.plus(last).toSeconds() > curveSeconds) {
-                        leftOut.add("%s %,d: beyond %d s".formatted(curve.label(), size, curveSeconds));
+                        leftOut.add(
+                                String.format(Locale.ROOT, "%s %,d: beyond %d s", curve.label(), size, curveSeconds));
                         continue;
                     }
-                    for (Point point : measure(arena, contender, curve, size, leftOut)) {
+                    for (Point point : measure(launcher, program, curve, size, leftOut)) {
                         out.println(point.toMarkdown());
                         numbers.add(point.toMap());
                     }
@@ -116,16 +119,18 @@ public final class ScaleCommand implements Callable<Integer> {
         return numbers.isEmpty() ? 1 : 0;
     }
 
-    private List<Point> measure(Arena arena, Contender contender, Curve curve, int size, List<String> leftOut) {
-        ServerProcess server = arena.startFresh(contender);
+    private List<Point> measure(
+            ServerLauncher launcher, ServerProgram program, Curve curve, int size, List<String> leftOut) {
+        ServerProcess server = launcher.startFresh(program);
         try {
-            return curve.measure(new Curve.Bench(arena, server, seconds(warmupSeconds), seconds(windowSeconds)), size);
+            return curve.measure(
+                    new Curve.Bench(launcher, server, seconds(warmupSeconds), seconds(windowSeconds)), size);
         } catch (IllegalStateException | IllegalArgumentException e) {
-            leftOut.add("%s %,d: %s".formatted(curve.label(), size, e.getMessage()));
+            leftOut.add(String.format(Locale.ROOT, "%s %,d: %s", curve.label(), size, e.getMessage()));
             return List.of();
         } finally {
-            arena.stop(server);
-            arena.delete(server.dir());
+            launcher.stop(server);
+            launcher.delete(server.dir());
         }
     }
 

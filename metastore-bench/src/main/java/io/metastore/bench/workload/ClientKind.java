@@ -1,6 +1,7 @@
 package io.metastore.bench.workload;
 
 import io.metastore.bench.load.LoadTarget;
+import java.util.Locale;
 
 /** Which client makes the calls. */
 enum ClientKind {
@@ -15,12 +16,12 @@ enum ClientKind {
         this.label = label;
     }
 
-    Link connect(LoadTarget target) {
+    EtcdClient connect(LoadTarget target) {
         return this == OWN ? new Http2Link(target) : new JetcdLink(target);
     }
 
     /** So many of them, in words. */
     String count(int connections) {
-        return "%d %s%s".formatted(connections, label, connections == 1 ? "" : "s");
+        return String.format(Locale.ROOT, "%d %s%s", connections, label, connections == 1 ? "" : "s");
     }
 }

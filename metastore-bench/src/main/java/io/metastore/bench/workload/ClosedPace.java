@@ -2,11 +2,11 @@ package io.metastore.bench.workload;
 
 /** A closed loop: each worker begins its next operation when the last one has ended, up to a number of them. */
 final class ClosedPace implements Pace {
-    private final Crew crew;
+    private final WorkerPool pool;
     private final long operationsPerWorker;
 
-    ClosedPace(Crew crew, long operationsPerWorker) {
-        this.crew = crew;
+    ClosedPace(WorkerPool pool, long operationsPerWorker) {
+        this.pool = pool;
         this.operationsPerWorker = operationsPerWorker;
     }
 
@@ -18,7 +18,7 @@ final class ClosedPace implements Pace {
         if (worker.begun() < operationsPerWorker) {
             worker.begin(nowNanos);
         } else {
-            crew.ended();
+            pool.ended();
         }
     }
 

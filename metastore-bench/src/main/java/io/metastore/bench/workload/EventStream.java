@@ -1,6 +1,6 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.load.WatchStream;
 
 /** Watchers on one stream of our own client. Event loop only. */

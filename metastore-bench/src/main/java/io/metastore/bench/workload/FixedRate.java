@@ -11,7 +11,7 @@ final class FixedRate implements Pace {
     /** Between two looks at the clock. A timer for each of many thousand operations a second would cost more than they do. */
     private static final long LEAST_TICK_NANOS = 100_000;
 
-    private final Crew crew;
+    private final WorkerPool pool;
     private final double nanosPerOperation;
     private final long operations;
     private final ArrayDeque<Worker> idle = new ArrayDeque<>();
@@ -21,8 +21,8 @@ final class FixedRate implements Pace {
 
     private boolean stopped;
 
-    FixedRate(Crew crew, double operationsPerSecond, long operations) {
-        this.crew = crew;
+    FixedRate(WorkerPool pool, double operationsPerSecond, long operations) {
+        this.pool = pool;
         this.nanosPerOperation = 1e9 / operationsPerSecond;
         this.operations = operations;
     }
@@ -30,13 +30,13 @@ final class FixedRate implements Pace {
     @Override
     public void start(long nowNanos) {
         startNanos = nowNanos;
-        crew.schedule(this::tick, 0);
+        pool.schedule(this::tick, 0);
     }
 
     @Override
     public void free(Worker worker, long nowNanos) {
         if (begun == operations) {
-            crew.ended();
+            pool.ended();
         } else if (due(begun) - nowNanos <= 0) {
             worker.begin(due(begun++));
         } else {
@@ -52,12 +52,12 @@ final class FixedRate implements Pace {
         while (!idle.isEmpty() && begun < operations && due(begun) - now <= 0) {
             idle.remove().begin(due(begun++));
         }
-        crew.flush();
+        pool.flush();
         if (begun == operations) {
             stop();
             return;
         }
-        crew.schedule(this::tick, Math.max(LEAST_TICK_NANOS, due(begun) - now));
+        pool.schedule(this::tick, Math.max(LEAST_TICK_NANOS, due(begun) - now));
     }
 
     private long due(long number) {
@@ -73,7 +73,7 @@ final class FixedRate implements Pace {
     @Override
     public void stop() {
         stopped = true;
-        idle.forEach(worker -> crew.ended());
+        idle.forEach(worker -> pool.ended());
         idle.clear();
     }
 }

@@ -1,7 +1,7 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.http2.GrpcStream;
-import io.metastore.bench.http2.Http2Connection;
+import io.metastore.bench.client.http2.GrpcStream;
+import io.metastore.bench.client.http2.Http2Connection;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -1,16 +1,17 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.http2.Http2Connection;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Http2Connection;
 import io.metastore.bench.load.LoadTarget;
 import io.metastore.bench.load.WatchStream.Watched;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Supplier;
 
 /** Over our own client: the one thread is its event loop. */
-final class Http2Link implements Link {
-    private final LoadClient client;
+final class Http2Link implements EtcdClient {
+    private final ClientEventLoop client;
     private final List<Http2Connection> connections;
     private final List<EventStream> streams = new ArrayList<>();
 
@@ -40,9 +41,11 @@ final class Http2Link implements Link {
         List<Caller> callers = new ArrayList<>();
         for (Http2Connection connection : connections) {
             if (most > connection.maxConcurrentStreams()) {
-                throw new IllegalArgumentException(
-                        "the server allows %d calls on a connection, not %d: use more connections"
-                                .formatted(connection.maxConcurrentStreams(), most));
+                throw new IllegalArgumentException(String.format(
+                        Locale.ROOT,
+                        "the server allows %d calls on a connection, not %d: use more connections",
+                        connection.maxConcurrentStreams(),
+                        most));
             }
         }
         for (int i = 0; i < workers; i++) {

@@ -1,7 +1,7 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.jetcd.CallException;
-import io.metastore.bench.jetcd.JetcdClient;
+import io.metastore.bench.client.jetcd.CallException;
+import io.metastore.bench.client.jetcd.JetcdClient;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,13 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.jetcd.CallException;
-import io.metastore.bench.jetcd.JetcdClient;
-import io.metastore.bench.jetcd.WatchListener;
+import io.metastore.bench.client.jetcd.CallException;
+import io.metastore.bench.client.jetcd.JetcdClient;
+import io.metastore.bench.client.jetcd.WatchListener;
 import io.metastore.bench.load.LoadTarget;
 import io.metastore.bench.load.WatchStream.Watched;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -15,7 +16,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /** Over jetcd, as a Java service uses it: each worker is a thread that waits for its answers. Who holds the lock has the turn. */
-final class JetcdLink implements Link {
+final class JetcdLink implements EtcdClient {
     private static final int MOST_WORKERS = 10_000;
     private static final long LIMIT_SECONDS = 10;
 
@@ -79,7 +80,7 @@ final class JetcdLink implements Link {
     public List<Caller> callers(int workers) {
         if (workers > MOST_WORKERS) {
             throw new IllegalArgumentException(
-                    "%d workers, each a thread: at most %d".formatted(workers, MOST_WORKERS));
+                    String.format(Locale.ROOT, "%d workers, each a thread: at most %d", workers, MOST_WORKERS));
         }
         List<Caller> callers = new ArrayList<>();
         for (int i = 0; i < workers; i++) {

@@ -3,6 +3,7 @@ package io.metastore.bench.workload;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** W1: each worker puts a new key and gets it again. An operation is the pair, and so is its latency. */
@@ -16,14 +17,18 @@ final class LargeScale {
         }
         Phase phase = session.run("W1", plan, scripts);
         List<Row> rows = new ArrayList<>(List.of(Row.ofOperations("pair", phase)));
-        rows.addAll(Row.ofCalls(phase, Kind.PUT, Kind.GET));
+        rows.addAll(Row.ofCalls(phase, CallKind.PUT, CallKind.GET));
         Map<String, Object> details = new LinkedHashMap<>();
         details.put(
                 "rpc_per_second", Session.decimals(phase.perSecond(phase.tally().calls())));
         details.putAll(session.cost(phase));
         return new WorkloadResult(
                 "W1",
-                "large scale: %d workers, PUT + GET pairs; %s".formatted(plan.workers(), session.conditions(plan)),
+                String.format(
+                        Locale.ROOT,
+                        "large scale: %d workers, PUT + GET pairs; %s",
+                        plan.workers(),
+                        session.conditions(plan)),
                 rows,
                 details,
                 phase.timeline(),

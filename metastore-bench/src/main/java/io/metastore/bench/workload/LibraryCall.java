@@ -1,7 +1,7 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.jetcd.CallException;
-import io.metastore.bench.jetcd.JetcdClient;
+import io.metastore.bench.client.jetcd.CallException;
+import io.metastore.bench.client.jetcd.JetcdClient;
 
 /** A call as a program makes it that uses a client library and waits for the answer. */
 @FunctionalInterface

@@ -38,7 +38,8 @@ final class Mixed {
 
     static WorkloadResult run(Session session, Plan plan, Mode mode, double allowedErrorPercent) {
         if (plan.workers() % 10 != 0 && mode != Mode.RATIO) {
-            throw new IllegalArgumentException("workers: %d, not a multiple of 10".formatted(plan.workers()));
+            throw new IllegalArgumentException(
+                    String.format(Locale.ROOT, "workers: %d, not a multiple of 10", plan.workers()));
         }
         if (mode != Mode.RATIO && plan.openLoop()) {
             // Which worker is free decides what is asked: under load the mixture would shift to what is fast.
@@ -46,12 +47,16 @@ final class Mixed {
         }
         Phase phase = session.run("W3", plan, new Mixed(session, mode).scripts(plan.workers()));
         List<Row> rows = new ArrayList<>(List.of(Row.ofOperations("all", phase)));
-        rows.addAll(Row.ofCalls(phase, Kind.PUT, Kind.GET, Kind.RANGE, Kind.DELETE));
+        rows.addAll(Row.ofCalls(phase, CallKind.PUT, CallKind.GET, CallKind.RANGE, CallKind.DELETE));
         Map<String, Object> details = new LinkedHashMap<>(session.cost(phase));
         return new WorkloadResult(
                 "W3",
-                "mixed, %s: %d workers; %s"
-                        .formatted(mode.name().toLowerCase(Locale.ROOT), plan.workers(), session.conditions(plan)),
+                String.format(
+                        Locale.ROOT,
+                        "mixed, %s: %d workers; %s",
+                        mode.name().toLowerCase(Locale.ROOT),
+                        plan.workers(),
+                        session.conditions(plan)),
                 rows,
                 details,
                 phase.timeline(),
@@ -71,21 +76,21 @@ final class Mixed {
         }
         // Workers of a role are numbered from 0.
         for (int w = 0; w < workers * 2 / 5; w++) {
-            scripts.add(fixed(Kind.PUT, w));
+            scripts.add(fixed(CallKind.PUT, w));
         }
         for (int w = 0; w < workers * 2 / 5; w++) {
-            scripts.add(fixed(Kind.GET, w));
+            scripts.add(fixed(CallKind.GET, w));
         }
         for (int w = 0; w < workers / 10; w++) {
-            scripts.add(fixed(Kind.RANGE, w));
+            scripts.add(fixed(CallKind.RANGE, w));
         }
         for (int w = 0; w < workers / 10; w++) {
-            scripts.add(fixed(Kind.DELETE, w));
+            scripts.add(fixed(CallKind.DELETE, w));
         }
         return scripts;
     }
 
-    private Script fixed(Kind role, int worker) {
+    private Script fixed(CallKind role, int worker) {
         return (number, startNanos) -> List.of(request(role, worker, number));
     }
 
@@ -93,20 +98,21 @@ final class Mixed {
         SplittableRandom random = new SplittableRandom(SEED + worker);
         return (number, startNanos) -> {
             int draw = random.nextInt(10);
-            Kind kind = draw < 4 ? Kind.PUT : draw < 8 ? Kind.GET : draw < 9 ? Kind.RANGE : Kind.DELETE;
+            CallKind kind =
+                    draw < 4 ? CallKind.PUT : draw < 8 ? CallKind.GET : draw < 9 ? CallKind.RANGE : CallKind.DELETE;
             return List.of(request(kind, worker, number));
         };
     }
 
-    private Request request(Kind kind, int worker, long number) {
-        if (kind == Kind.PUT) {
+    private Request request(CallKind kind, int worker, long number) {
+        if (kind == CallKind.PUT) {
             long key = mode == Mode.EXACT ? number : number % KEYS_PER_WORKER;
             return Request.put(session.key("/mixed/put-" + worker + "-" + key), Session.bytes("value-" + number));
         }
-        if (kind == Kind.RANGE) {
+        if (kind == CallKind.RANGE) {
             return Request.range(prefix, mode == Mode.EXACT ? 0 : RANGE_LIMIT);
         }
         byte[] key = session.key("/mixed/put-" + worker % 10 + "-" + number % 100);
-        return kind == Kind.GET ? Request.get(key) : Request.delete(key);
+        return kind == CallKind.GET ? Request.get(key) : Request.delete(key);
     }
 }

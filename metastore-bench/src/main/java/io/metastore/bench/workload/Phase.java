@@ -4,8 +4,9 @@ import io.metastore.bench.measure.CpuSample;
 import java.util.List;
 import java.util.Map;
 
-/** What one crew did, and whatever kept it from doing all of it. */
-record Phase(String name, Tally tally, CpuSample.Use cpu, List<Map<String, Object>> timeline, List<String> failures) {
+/** What one pool did, and whatever kept it from doing all of it. */
+record Phase(
+        String name, Recorder tally, CpuSample.Use cpu, List<Map<String, Object>> timeline, List<String> failures) {
 
     Phase {
         timeline = List.copyOf(timeline);

@@ -1,6 +1,7 @@
 package io.metastore.bench.workload;
 
 import java.time.Duration;
+import java.util.Locale;
 
 /**
  * How many work, and for how long.
@@ -17,8 +18,12 @@ record Plan(int workers, long operationsPerWorker, Duration time, double perSeco
             throw new IllegalArgumentException("workers: " + workers);
         }
         if (operationsPerWorker < 0 || operationsPerWorker > MOST_OPERATIONS / workers) {
-            throw new IllegalArgumentException("operations: %d for each of %d workers, at most %d in all"
-                    .formatted(operationsPerWorker, workers, MOST_OPERATIONS));
+            throw new IllegalArgumentException(String.format(
+                    Locale.ROOT,
+                    "operations: %d for each of %d workers, at most %d in all",
+                    operationsPerWorker,
+                    workers,
+                    MOST_OPERATIONS));
         }
         if (time.isZero() || time.isNegative()) {
             throw new IllegalArgumentException("seconds: " + time.toMillis() / 1e3);

@@ -43,7 +43,7 @@ final class Reply {
     }
 
     /** The same out of etcd's message. */
-    static Reply read(Kind kind, byte[] bytes, int offset, int length) {
+    static Reply read(CallKind kind, byte[] bytes, int offset, int length) {
         ProtoCursor message = new ProtoCursor().over(bytes, offset, length);
         return switch (kind) {
             case PUT -> {

@@ -1,7 +1,7 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.http2.ByteSink;
-import io.metastore.bench.http2.MessageEncoder;
+import io.metastore.bench.client.http2.ByteSink;
+import io.metastore.bench.client.http2.MessageEncoder;
 
 /**
  * One call to the server: what is asked, and how the reply is judged.
@@ -9,7 +9,7 @@ import io.metastore.bench.http2.MessageEncoder;
  * @param message as our own client sends it
  * @param library the same through a client library
  */
-record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyCheck check) {
+record Request(CallKind kind, MessageEncoder message, LibraryCall library, ReplyCheck check) {
     private static final int KEY = 1;
     private static final int RANGE_END = 2;
     private static final int LIMIT = 3;
@@ -25,7 +25,7 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
 
     static Request put(byte[] key, byte[] value, ReplyCheck check) {
         return new Request(
-                Kind.PUT, out -> putFields(out, key, value), client -> Reply.ofPut(client.put(key, value)), check);
+                CallKind.PUT, out -> putFields(out, key, value), client -> Reply.ofPut(client.put(key, value)), check);
     }
 
     /** A linearizable get, of a key that may be missing. */
@@ -44,13 +44,14 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
     }
 
     private static Request get(byte[] key, ReplyCheck check) {
-        return new Request(Kind.GET, out -> out.bytesField(KEY, key), client -> Reply.ofGet(client.get(key)), check);
+        return new Request(
+                CallKind.GET, out -> out.bytesField(KEY, key), client -> Reply.ofGet(client.get(key)), check);
     }
 
     /** All keys of a prefix; a limit of 0 is none. */
     static Request range(byte[] prefix, int limit) {
         return new Request(
-                Kind.RANGE,
+                CallKind.RANGE,
                 out -> {
                     out.bytesField(KEY, prefix);
                     out.bytesField(RANGE_END, endOf(prefix));
@@ -74,7 +75,7 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
 
     static Request delete(byte[] key) {
         return new Request(
-                Kind.DELETE,
+                CallKind.DELETE,
                 out -> out.bytesField(KEY, key),
                 client -> {
                     client.delete(key);
@@ -85,7 +86,7 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
 
     static Request compact(long revision, boolean physical) {
         return new Request(
-                Kind.COMPACT,
+                CallKind.COMPACT,
                 out -> {
                     out.varintField(1, revision);
                     if (physical) {
@@ -101,7 +102,7 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
 
     static Request putUnderLease(byte[] key, byte[] value, long lease) {
         return new Request(
-                Kind.PUT,
+                CallKind.PUT,
                 out -> {
                     putFields(out, key, value);
                     out.varintField(3, lease);
@@ -113,7 +114,7 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
     /** Of a lease whose id we choose. */
     static Request grant(long lease, long ttlSeconds) {
         return new Request(
-                Kind.GRANT,
+                CallKind.GRANT,
                 out -> {
                     out.varintField(1, ttlSeconds);
                     out.varintField(2, lease);
@@ -123,13 +124,13 @@ record Request(Kind kind, MessageEncoder message, LibraryCall library, ReplyChec
     }
 
     static Request revoke(long lease) {
-        return new Request(Kind.REVOKE, out -> out.varintField(1, lease), NOT_IN_JETCD, ReplyCheck.NONE);
+        return new Request(CallKind.REVOKE, out -> out.varintField(1, lease), NOT_IN_JETCD, ReplyCheck.NONE);
     }
 
     /** If the key's version is 0, put it, else get it. */
     static Request create(byte[] key, byte[] value, ReplyCheck check) {
         return new Request(
-                Kind.TXN,
+                CallKind.TXN,
                 out -> {
                     int keyField = ByteSink.bytesFieldBytes(key.length);
                     // Result EQUAL and target VERSION are the defaults; the 0 must be there, as one of several targets.

@@ -19,9 +19,9 @@ record Row(String name, double perSecond, Latency latency) {
     }
 
     /** A row for each of these kinds of call that was seen. */
-    static List<Row> ofCalls(Phase phase, Kind... kinds) {
+    static List<Row> ofCalls(Phase phase, CallKind... kinds) {
         List<Row> rows = new ArrayList<>();
-        for (Kind kind : kinds) {
+        for (CallKind kind : kinds) {
             if (phase.tally().saw(kind)) {
                 rows.add(of(kind.label(), phase, phase.tally().callLatency(kind)));
             }

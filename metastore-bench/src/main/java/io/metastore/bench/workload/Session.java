@@ -18,19 +18,19 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    Link connect() {
+    EtcdClient connect() {
         return client.connect(target);
     }
 
     /** One load on connections of its own. */
     Phase run(String name, Plan plan, List<Script> scripts) {
-        try (Link link = connect()) {
+        try (EtcdClient link = connect()) {
             return run(name, plan, scripts, link);
         }
     }
 
-    Phase run(String name, Plan plan, List<Script> scripts, Link link) {
-        return new Crew(target, link, plan).run(name, scripts, progress);
+    Phase run(String name, Plan plan, List<Script> scripts, EtcdClient link) {
+        return new WorkerPool(target, link, plan).run(name, scripts, progress);
     }
 
     /** Where and how it ran, for the title. */

@@ -2,6 +2,7 @@ package io.metastore.bench.workload;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.SplittableRandom;
 
 /** One kind of operation over and over, as a micro-benchmark does it, but from outside: the same for every server. */
@@ -29,7 +30,8 @@ final class SingleOperation {
     record Keys(int count, boolean shared, int valueBytes) {
         Keys {
             if (count < 0 || count > 10_000_000 || valueBytes < 0 || valueBytes > 16 << 20) {
-                throw new IllegalArgumentException("%d keys of %d bytes".formatted(count, valueBytes));
+                throw new IllegalArgumentException(
+                        String.format(Locale.ROOT, "%d keys of %d bytes", count, valueBytes));
             }
         }
     }
@@ -65,15 +67,16 @@ final class SingleOperation {
         }
         Phase phase = session.run("single " + operation, plan, scripts);
         List<Row> rows = new ArrayList<>(List.of(Row.ofOperations("operation", phase)));
-        rows.addAll(Row.ofCalls(phase, Kind.values()));
+        rows.addAll(Row.ofCalls(phase, CallKind.values()));
         return new WorkloadResult(
                 "single",
-                "%s: %d workers, values of %d bytes; %s"
-                        .formatted(
-                                operation.name().toLowerCase(java.util.Locale.ROOT),
-                                plan.workers(),
-                                keys.valueBytes(),
-                                session.conditions(plan)),
+                String.format(
+                        Locale.ROOT,
+                        "%s: %d workers, values of %d bytes; %s",
+                        operation.name().toLowerCase(java.util.Locale.ROOT),
+                        plan.workers(),
+                        keys.valueBytes(),
+                        session.conditions(plan)),
                 rows,
                 session.cost(phase),
                 phase.timeline(),

@@ -2,6 +2,7 @@ package io.metastore.bench.workload;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /** W2: each worker puts new keys for as long as the time allows. */
 final class Sustained {
@@ -17,7 +18,11 @@ final class Sustained {
         Phase phase = session.run("W2", plan, scripts);
         return new WorkloadResult(
                 "W2",
-                "sustained: %d workers, PUT of new keys; %s".formatted(plan.workers(), session.conditions(plan)),
+                String.format(
+                        Locale.ROOT,
+                        "sustained: %d workers, PUT of new keys; %s",
+                        plan.workers(),
+                        session.conditions(plan)),
                 List.of(Row.ofOperations("put", phase)),
                 session.cost(phase),
                 phase.timeline(),

@@ -19,14 +19,14 @@ final class Timeline {
     private static final int MOST_INTERVALS = 1_000;
 
     private final LoadTarget target;
-    private final Link link;
-    private final Tally tally;
+    private final EtcdClient link;
+    private final Recorder tally;
     private final long stepNanos;
     private final CpuSample start;
     private final List<Map<String, Object>> intervals = new ArrayList<>();
     private CpuSample last;
 
-    Timeline(LoadTarget target, Link link, Tally tally, Plan plan, CpuSample start) {
+    Timeline(LoadTarget target, EtcdClient link, Recorder tally, Plan plan, CpuSample start) {
         Duration share = plan.time().dividedBy(INTERVALS);
         Duration step = plan.endsByTime() ? share : USUAL;
         this.stepNanos = Math.max(LEAST.toNanos(), step.toNanos());

@@ -3,6 +3,7 @@ package io.metastore.bench.workload;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** W5: create-if-absent transactions: a put if the key has no version, else a get. */
@@ -27,7 +28,11 @@ final class Transactions {
         details.putAll(session.cost(phase));
         return new WorkloadResult(
                 "W5",
-                "transactions: %d workers, create if absent; %s".formatted(plan.workers(), session.conditions(plan)),
+                String.format(
+                        Locale.ROOT,
+                        "transactions: %d workers, create if absent; %s",
+                        plan.workers(),
+                        session.conditions(plan)),
                 List.of(Row.ofOperations("txn", phase)),
                 details,
                 phase.timeline(),

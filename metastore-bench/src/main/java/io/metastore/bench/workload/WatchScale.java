@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -22,7 +23,8 @@ final class WatchScale {
     record Watchers(int count, int streams, boolean sharedPrefix) {
         Watchers {
             if (count < 1 || count > 1_000_000 || streams < 1 || streams > count) {
-                throw new IllegalArgumentException("%d watchers on %d streams".formatted(count, streams));
+                throw new IllegalArgumentException(
+                        String.format(Locale.ROOT, "%d watchers on %d streams", count, streams));
             }
         }
     }
@@ -55,7 +57,7 @@ final class WatchScale {
 
     private WorkloadResult run(double allowedErrorPercent) {
         Phase phase;
-        try (Link link = session.connect()) {
+        try (EtcdClient link = session.connect()) {
             byte[] prefix = session.key("/watch-test/");
             link.watch(watchers, watcher -> watchers.sharedPrefix() ? prefix : key(watcher), check);
             awaitWatchers(link);
@@ -78,15 +80,16 @@ final class WatchScale {
         }));
     }
 
-    private void awaitWatchers(Link link) {
+    private void awaitWatchers(EtcdClient link) {
         try {
             if (!check.latch().await(CREATE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException("%d of %d watchers were not created within %d s: %s"
-                        .formatted(
-                                check.latch().getCount(),
-                                watchers.count(),
-                                CREATE_LIMIT.toSeconds(),
-                                link.call(() -> check.errors().byText().toString())));
+                throw new IllegalStateException(String.format(
+                        Locale.ROOT,
+                        "%d of %d watchers were not created within %d s: %s",
+                        check.latch().getCount(),
+                        watchers.count(),
+                        CREATE_LIMIT.toSeconds(),
+                        link.call(() -> check.errors().byText().toString())));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -95,7 +98,7 @@ final class WatchScale {
     }
 
     /** Waits for what was acknowledged but not yet seen, as long as events come. */
-    private void awaitEvents(Link link) {
+    private void awaitEvents(EtcdClient link) {
         long end = System.nanoTime() + DELIVERY_LIMIT.toNanos();
         long changed = System.nanoTime();
         long seen = -1;
@@ -132,14 +135,15 @@ final class WatchScale {
         errors.addAll(check.errors());
         return new WorkloadResult(
                 "W4",
-                "watch scalability: %d watchers of %s on %d stream%s, %d writing; %s"
-                        .formatted(
-                                watchers.count(),
-                                watchers.sharedPrefix() ? "one prefix" : "a key each",
-                                watchers.streams(),
-                                watchers.streams() == 1 ? "" : "s",
-                                plan.workers(),
-                                session.conditions(plan)),
+                String.format(
+                        Locale.ROOT,
+                        "watch scalability: %d watchers of %s on %d stream%s, %d writing; %s",
+                        watchers.count(),
+                        watchers.sharedPrefix() ? "one prefix" : "a key each",
+                        watchers.streams(),
+                        watchers.streams() == 1 ? "" : "s",
+                        plan.workers(),
+                        session.conditions(plan)),
                 rows,
                 details,
                 phase.timeline(),
@@ -152,11 +156,11 @@ final class WatchScale {
     private List<String> failures(Phase phase) {
         List<String> failures = new ArrayList<>(phase.failures());
         if (ledger.missing() > 0) {
-            failures.add("%d events were lost".formatted(ledger.missing()));
+            failures.add(String.format(Locale.ROOT, "%d events were lost", ledger.missing()));
         }
         long wrong = ledger.eventsRepeated() + ledger.eventsOutOfOrder() + ledger.eventsUnexpected();
         if (wrong > 0) {
-            failures.add("%d events were repeated, out of order or unexpected".formatted(wrong));
+            failures.add(String.format(Locale.ROOT, "%d events were repeated, out of order or unexpected", wrong));
         }
         return failures;
     }

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Does one operation of its script at a time, and is free when that has ended. One thread at a time. */
 final class Worker {
-    private final Crew crew;
+    private final WorkerPool pool;
     private final Caller caller;
     private final Script script;
 
@@ -15,8 +15,8 @@ final class Worker {
     private long operationNanos;
     private long callNanos;
 
-    Worker(Crew crew, Caller caller, Script script) {
-        this.crew = crew;
+    Worker(WorkerPool pool, Caller caller, Script script) {
+        this.pool = pool;
         this.caller = caller;
         this.script = script;
     }
@@ -43,28 +43,28 @@ final class Worker {
     void answered(@Nullable String problem, long nowNanos) {
         if (problem != null) {
             failed("WRONG_ANSWER", problem, nowNanos);
-        } else if (!crew.isOver()) {
-            crew.tally().call(operation.get(call).kind(), nowNanos - callNanos);
+        } else if (!pool.isOver()) {
+            pool.tally().call(operation.get(call).kind(), nowNanos - callNanos);
             call++;
             if (call < operation.size()) {
                 call(nowNanos);
             } else {
-                crew.tally().operation(nowNanos - operationNanos);
-                crew.free(this, nowNanos);
+                pool.tally().operation(nowNanos - operationNanos);
+                pool.free(this, nowNanos);
             }
         }
     }
 
     void failed(String code, String message, long nowNanos) {
-        if (!crew.isOver()) {
-            crew.tally().errors().add(code, message);
-            crew.free(this, nowNanos);
+        if (!pool.isOver()) {
+            pool.tally().errors().add(code, message);
+            pool.free(this, nowNanos);
         }
     }
 
     /** No call can be made any more. */
     void lost(String why) {
-        crew.tally().errors().add(GrpcStatus.UNAVAILABLE, why);
-        crew.lost();
+        pool.tally().errors().add(GrpcStatus.UNAVAILABLE, why);
+        pool.lost();
     }
 }

@@ -1,7 +1,7 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.http2.Endpoint;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.load.LoadTarget;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,7 +88,7 @@ final class WorkloadOptions {
         if (connections < 1 || connections > 10_000) {
             throw new IllegalArgumentException("connections: " + connections);
         }
-        return LoadTarget.of(new LoadClient(), Endpoint.parse(endpoint), connections, serverPid);
+        return LoadTarget.of(new ClientEventLoop(), Endpoint.parse(endpoint), connections, serverPid);
     }
 
     /** For a load that by default ends with a number of operations. */

@@ -3,6 +3,7 @@ package io.metastore.bench.workload;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -43,7 +44,8 @@ record WorkloadResult(
                 rows.stream().limit(1).mapToLong(row -> row.latency().count()).sum();
         double percent = errors.total() == 0 ? 0 : 100.0 * errors.total() / (done + errors.total());
         if (percent > allowedErrorPercent) {
-            reasons.add("%d errors, more than %s %% of the operations".formatted(errors.total(), allowedErrorPercent));
+            reasons.add(String.format(
+                    Locale.ROOT, "%d errors, more than %s %% of the operations", errors.total(), allowedErrorPercent));
         }
         return reasons;
     }
@@ -54,8 +56,10 @@ record WorkloadResult(
         rows.forEach(row -> text.append(row.toText()));
         details.forEach((name, value) ->
                 text.append("  ").append(name).append(": ").append(value).append('\n'));
-        text.append("  errors: %d %s, allowed %s %%\n".formatted(errors.total(), errors.byCode(), allowedErrorPercent));
-        errors.byText().forEach((message, count) -> text.append("    %d x %s\n".formatted(count, message)));
+        text.append(String.format(
+                Locale.ROOT, "  errors: %d %s, allowed %s %%\n", errors.total(), errors.byCode(), allowedErrorPercent));
+        errors.byText()
+                .forEach((message, count) -> text.append(String.format(Locale.ROOT, "    %d x %s\n", count, message)));
         text.append(published.toText(rows.get(0).perSecond()));
         verdict().forEach(reason -> text.append("  FAILED: ").append(reason).append('\n'));
         return text.toString();

@@ -17,7 +17,8 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.ResponseOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,7 +81,8 @@ class CallEncodingTest {
                 sawLastPage = true;
                 assertThat(range.getRangeEnd()).isEqualTo(ByteString.copyFrom(new byte[1]));
             } else {
-                assertThat(range.getRangeEnd().toStringUtf8()).isEqualTo("k/%010d".formatted(first + 990));
+                assertThat(range.getRangeEnd().toStringUtf8())
+                        .isEqualTo(String.format(Locale.ROOT, "k/%010d", first + 990));
             }
         }
         assertThat(sawLastPage).isTrue();
@@ -176,7 +178,8 @@ class CallEncodingTest {
             assertThat(txn.getSuccessCount()).isEqualTo(expected);
             assertThat(call.operations()).isEqualTo(expected);
             for (RequestOp operation : txn.getSuccessList()) {
-                assertThat(operation.getRequestPut().getKey().toStringUtf8()).isEqualTo("k/%010d".formatted(key++));
+                assertThat(operation.getRequestPut().getKey().toStringUtf8())
+                        .isEqualTo(String.format(Locale.ROOT, "k/%010d", key++));
             }
         }
         assertThat(call.next()).isFalse();

@@ -3,8 +3,8 @@ package io.metastore.bench.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
-import io.metastore.bench.http2.Endpoint;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.server.MetaStoreServer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,7 @@ class CompactLoadTest {
         try (MetaStoreServer server =
                         MetaStoreServer.builder().dataDir(dir).build().start();
                 LoadTarget target = LoadTarget.of(
-                        new LoadClient(),
+                        new ClientEventLoop(),
                         Endpoint.parse(server.clientEndpoints().get(0).toString()),
                         1,
                         0)) {

@@ -2,8 +2,8 @@ package io.metastore.bench.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.bench.http2.Endpoint;
-import io.metastore.bench.http2.LoadClient;
+import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.server.MetaStoreServer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +31,7 @@ class DeleteLoadTest {
         try (MetaStoreServer server =
                         MetaStoreServer.builder().dataDir(dir).build().start();
                 LoadTarget target = LoadTarget.of(
-                        new LoadClient(),
+                        new ClientEventLoop(),
                         Endpoint.parse(server.clientEndpoints().get(0).toString()),
                         1,
                         0)) {

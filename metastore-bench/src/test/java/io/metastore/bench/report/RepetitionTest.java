@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 class RepetitionTest {
     private final Recording recording =
             Recording.begin(Profile.MOMENT, List.of(Recording.ETCD, Recording.OURS), Map.of());
-    private final List<RowPlan> rows = new ArrayList<>();
+    private final List<ReportScenario> rows = new ArrayList<>();
 
     /** A row whose ratios are the low and the high one in turn. */
     private void measured(String id, int rounds, double low, double high) {
-        rows.add(new RowPlan(id, "", 5));
+        rows.add(new ReportScenario(id, "", 5));
         for (int round = 0; round < rounds; round++) {
             recording.addRun(id, Recording.ETCD, rate(1));
             recording.addRun(id, Recording.OURS, rate(round % 2 == 0 ? low : high));
@@ -27,7 +27,7 @@ class RepetitionTest {
     }
 
     private Optional<String> next() {
-        return Repetition.next(rows, recording).map(RowPlan::id);
+        return Repetition.next(rows, recording).map(ReportScenario::id);
     }
 
     @Test

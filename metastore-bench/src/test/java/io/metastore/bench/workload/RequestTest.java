@@ -14,7 +14,7 @@ import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.TxnRequest;
-import io.metastore.bench.http2.ByteSink;
+import io.metastore.bench.client.http2.ByteSink;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -69,7 +69,7 @@ class RequestTest {
 
     private static String problem(ReplyCheck check, RangeResponse response) {
         byte[] reply = response.toByteArray();
-        return check.problem(Reply.read(Kind.GET, reply, 0, reply.length));
+        return check.problem(Reply.read(CallKind.GET, reply, 0, reply.length));
     }
 
     @Test

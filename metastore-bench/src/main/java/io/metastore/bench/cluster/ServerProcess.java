@@ -1,0 +1,237 @@
+package io.metastore.bench.cluster;
+
+import io.metastore.bench.client.http2.Access;
+import io.metastore.bench.client.http2.Endpoint;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** One running server, a member of a cluster on loopback ports that were free. Its output goes to a file beside its data. */
+public final class ServerProcess implements AutoCloseable {
+    private static final String READY = "ready to serve client requests";
+    private static final Duration READY_LIMIT = Duration.ofMinutes(5);
+    private static final Duration SIGNAL_LIMIT = Duration.ofSeconds(20);
+    private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
+
+    private final ServerProgram program;
+    private final Process process;
+    private final Endpoint endpoint;
+    private final Access access;
+    private final Path dir;
+    private final MemberConfig config;
+    private final Path log;
+    private final long startNanos = System.nanoTime();
+    private final CountDownLatch ready = new CountDownLatch(1);
+    private volatile long readyNanos;
+    private boolean frozen;
+    private boolean toldToEnd;
+
+    /** Starts it; {@link #awaitReady} tells when it serves. */
+    public ServerProcess(ServerProgram program, Path dir, MemberConfig config, long quotaBytes) throws IOException {
+        this.program = program;
+        this.dir = dir;
+        this.config = config;
+        Files.createDirectories(dir);
+        log = dir.resolve("server.log");
+        endpoint = new Endpoint("127.0.0.1", config.ports().client());
+        String peer = config.ports().peerUrl();
+        ServerCertificate certificate = program.certificate();
+        String url = (certificate == null ? "http://" : "https://") + endpoint;
+        access = certificate == null ? Access.PLAIN : certificate.access();
+        List<String> command = new ArrayList<>(List.of(
+                program.binary().toString(),
+                "--name=" + config.name(),
+                "--data-dir=" + dir.resolve("data"),
+                "--listen-client-urls=" + url,
+                "--advertise-client-urls=" + url,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=" + config.initialCluster(),
+                "--quota-backend-bytes=" + quotaBytes));
+        if (config.joins()) {
+            command.add("--initial-cluster-state=existing");
+        }
+        if (certificate != null) {
+            command.addAll(certificate.flags());
+        }
+        command.addAll(program.extraArguments());
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().putAll(program.environment());
+        process = builder.start();
+        Thread reader = new Thread(this::readOutput, "output-" + program.name());
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    private void readOutput() {
+        try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8);
+                Writer out = Files.newBufferedWriter(log, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                if (readyNanos == 0 && line.contains(READY)) {
+                    readyNanos = System.nanoTime();
+                    ready.countDown();
+                }
+                out.write(line);
+                out.write('\n');
+                out.flush();
+            }
+        } catch (IOException e) {
+            // The process is gone, or its directory is: nothing more to read.
+        } finally {
+            ready.countDown();
+        }
+    }
+
+    /** Returns once it says that it serves clients. */
+    public void awaitReady() {
+        try {
+            if (!ready.await(READY_LIMIT.toSeconds(), TimeUnit.SECONDS) || readyNanos == 0) {
+                throw new IllegalStateException(
+                        "%s did not get ready, its output ends: %s".formatted(program.name(), tail()));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    public boolean isReady() {
+        return readyNanos != 0;
+    }
+
+    public boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Ends it as a crash would, and returns when it is gone. */
+    void kill() {
+        toldToEnd = true;
+        process.destroyForcibly();
+        awaitEnd();
+    }
+
+    private String tail() {
+        try {
+            List<String> lines = Files.readAllLines(log);
+            return String.join("\n", lines.subList(Math.max(0, lines.size() - 5), lines.size()));
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    public ServerProgram program() {
+        return program;
+    }
+
+    public Path dir() {
+        return dir;
+    }
+
+    MemberConfig config() {
+        return config;
+    }
+
+    public Endpoint endpoint() {
+        return endpoint;
+    }
+
+    /** How its clients come in. */
+    public Access access() {
+        return access;
+    }
+
+    /** Its pauses so far, in all its lives, if its program tells of collections. */
+    public GcLog gcLog() {
+        return GcLog.read(log);
+    }
+
+    public long pid() {
+        return process.pid();
+    }
+
+    public long startNanos() {
+        return startNanos;
+    }
+
+    public Duration untilReady() {
+        return Duration.ofNanos(readyNanos - startNanos);
+    }
+
+    /** Stops the whole process without its knowing, so that its background work waits for its own windows. */
+    public void freeze() {
+        if (!frozen) {
+            signal("-STOP");
+            frozen = true;
+        }
+    }
+
+    public void thaw() {
+        if (frozen) {
+            signal("-CONT");
+            frozen = false;
+        }
+    }
+
+    private void signal(String signal) {
+        try {
+            Process kill = new ProcessBuilder("kill", signal, Long.toString(pid())).start();
+            if (!kill.waitFor(SIGNAL_LIMIT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
+                String state = process.isAlive() ? "is alive" : "ended with " + process.exitValue();
+                throw new IllegalStateException(String.format(
+                        Locale.ROOT,
+                        "kill %s failed, %s %d %s, its output ends: %s",
+                        signal,
+                        program.name(),
+                        pid(),
+                        state,
+                        tail()));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    /** Of one that has ended by itself it says how: its clients saw no more than a refusal, and its files are about to go. */
+    @Override
+    public void close() {
+        if (process.isAlive()) {
+            thaw();
+        } else if (!toldToEnd) {
+            ServerLauncher.progress(String.format(
+                    Locale.ROOT,
+                    "%s %d ended by itself with %d, its output ends: %s",
+                    program.name(),
+                    pid(),
+                    process.exitValue(),
+                    tail()));
+        }
+        toldToEnd = true;
+        process.destroy();
+        awaitEnd();
+    }
+
+    private void awaitEnd() {
+        try {
+            if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+                process.destroyForcibly().waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);
+            }
+        } catch (InterruptedException e) {
+            process.destroyForcibly();
+            Thread.currentThread().interrupt();
+        }
+    }
+}

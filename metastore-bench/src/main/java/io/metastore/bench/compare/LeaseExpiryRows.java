@@ -1,0 +1,89 @@
+package io.metastore.bench.compare;
+
+import io.metastore.bench.cluster.Cluster;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.load.Loads;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** 100,000 leases of three members end within one second: when all of them are gone, and how long puts take meanwhile. */
+final class LeaseExpiryRows implements RowGroup {
+    private static final String ID = "three-leases-due";
+    private static final int LEASES = 100_000;
+    private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
+    private static final int VALUE_BYTES = 256;
+    private static final int IN_FLIGHT = 32;
+    private static final Duration IDLE = Duration.ofSeconds(10);
+    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(250);
+    /** Enough to grant all, and to measure puts before they end. */
+    private static final Duration UNTIL_DUE = Duration.ofSeconds(60);
+
+    private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
+    private static final Duration LIMIT = Duration.ofMinutes(3);
+
+    @Override
+    public List<String> ids() {
+        return List.of(ID);
+    }
+
+    @Override
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+        DisturbedPuts etcd = measure(launcher, options, launcher.programs().get(0), report);
+        launcher.stopAll();
+        DisturbedPuts ours = measure(launcher, options, launcher.programs().get(1), report);
+        DisturbedPuts.report(report, ID, "last lease due to all gone, s", Goal.atMost(5), etcd, ours);
+    }
+
+    private static DisturbedPuts measure(
+            ServerLauncher launcher, CompareOptions options, ServerProgram program, Report report) {
+        Cluster cluster = launcher.startCluster(program, 3);
+        DisturbedPuts seen = new DisturbedPuts();
+        ServerProcess leader = launcher.leaderOf(cluster);
+        Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
+        ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup())));
+        for (int i = 0; i < options.alternations; i++) {
+            long due = System.nanoTime() + UNTIL_DUE.toNanos();
+            ServerLauncher.require(loads.grantDueAt(due, LEASES, UNTIL_DUE));
+            LoadResult before = ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, options.lead(), IDLE)));
+            if (loads.leases(CALL_LIMIT) != LEASES || System.nanoTime() > due) {
+                throw new IllegalStateException("leases were gone before they were due");
+            }
+            loads.putWhile(() -> System.nanoTime() < due, Duration.ofMillis(1), 1);
+            long lastDue = due + Duration.ofSeconds(1).toNanos();
+            long[] gone = new long[1];
+            LoadResult meanwhile = loads.putWhile(
+                    () -> {
+                        long now = System.nanoTime();
+                        gone[0] = loads.leases(CALL_LIMIT) == 0 ? now : 0;
+                        return gone[0] == 0 && now - due < LIMIT.toNanos();
+                    },
+                    BETWEEN_LOOKS,
+                    IN_FLIGHT);
+            if (gone[0] == 0 && System.nanoTime() - due < LIMIT.toNanos()) {
+                throw new IllegalStateException(
+                        "the puts on %s broke off: %s".formatted(program.name(), meanwhile.errorTexts()));
+            }
+            double seconds = ((gone[0] == 0 ? System.nanoTime() : gone[0]) - lastDue) / 1e9;
+            seen.add(seconds, before, meanwhile);
+            if (gone[0] == 0) {
+                report.remark(String.format(
+                        Locale.ROOT,
+                        "%s: %s still had leases after %.0f s of round %d, which counts as that long and was its last",
+                        ID,
+                        program.name(),
+                        seconds,
+                        i + 1));
+                break;
+            }
+            ServerLauncher.progress(
+                    String.format(Locale.ROOT, "%s without its leases after %.1f s", program.name(), seconds));
+        }
+        return seen;
+    }
+}

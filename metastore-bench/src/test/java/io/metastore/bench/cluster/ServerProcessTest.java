@@ -1,0 +1,132 @@
+package io.metastore.bench.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(30)
+class ServerProcessTest {
+    @TempDir
+    private Path dir;
+
+    private ServerProgram contender(String script) throws Exception {
+        Path program = dir.resolve("server");
+        Files.writeString(program, "#!/bin/sh\n" + script);
+        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
+        return new ServerProgram("server", program, List.of("--extra=1"));
+    }
+
+    private static char state(long pid) throws Exception {
+        String stat = Files.readString(Path.of("/proc", Long.toString(pid), "stat"));
+        return stat.charAt(stat.lastIndexOf(')') + 2);
+    }
+
+    private static void awaitState(long pid, char wanted) throws Exception {
+        long end = System.nanoTime() + 5_000_000_000L;
+        while (state(pid) != wanted && System.nanoTime() < end) {
+            Thread.onSpinWait();
+        }
+        assertThat(state(pid)).isEqualTo(wanted);
+    }
+
+    @Test
+    void isReadyWhenItSaysSo() throws Exception {
+        ServerProgram sleeper =
+                contender("echo \"$@\"; echo '{\"msg\":\"ready to serve client requests\"}'; exec sleep 60");
+
+        ServerProcess server = new ServerProcess(sleeper, dir.resolve("a"), MemberConfig.alone(Ports.free()), 1 << 20);
+        long pid = server.pid();
+        try {
+            server.awaitReady();
+            assertThat(server.untilReady()).isPositive();
+            server.freeze();
+            awaitState(pid, 'T');
+            server.thaw();
+            awaitState(pid, 'S');
+            server.freeze();
+        } finally {
+            server.close();
+        }
+
+        assertThat(ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false))
+                .isFalse();
+        assertThat(Files.readString(dir.resolve("a/server.log")))
+                .contains("--data-dir=" + dir.resolve("a/data"))
+                .contains("--listen-client-urls=http://" + server.endpoint())
+                .contains("--quota-backend-bytes=1048576 --extra=1\n");
+    }
+
+    @Test
+    void foundersOfAClusterAreToldOfEachOther() {
+        List<MemberConfig> seats = MemberConfig.round(List.of(new Ports(1, 11), new Ports(2, 12), new Ports(3, 13)));
+        String all = "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,m3=http://127.0.0.1:13";
+        assertThat(seats)
+                .containsExactly(
+                        new MemberConfig("m1", new Ports(1, 11), all, false),
+                        new MemberConfig("m2", new Ports(2, 12), all, false),
+                        new MemberConfig("m3", new Ports(3, 13), all, false));
+    }
+
+    @Test
+    void whoComesLaterIsToldOfTheOthers() {
+        List<MemberConfig> seats = MemberConfig.round(List.of(new Ports(1, 11), new Ports(2, 12)));
+        assertThat(MemberConfig.beside(seats, "late", new Ports(3, 13)))
+                .isEqualTo(new MemberConfig(
+                        "late",
+                        new Ports(3, 13),
+                        "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,late=http://127.0.0.1:13",
+                        true));
+    }
+
+    @Test
+    void aServerThatEndsSaysWhatItSaid() throws Exception {
+        ServerProgram broken = contender("echo 'unknown flag'; exit 2");
+
+        try (ServerProcess server =
+                new ServerProcess(broken, dir.resolve("b"), MemberConfig.alone(Ports.free()), 1 << 20)) {
+            assertThatThrownBy(server::awaitReady)
+                    .hasMessageContaining("did not get ready")
+                    .hasMessageContaining("unknown flag");
+        }
+    }
+
+    @Test
+    void ofOneThatEndedByItselfItIsToldHow() throws Exception {
+        ServerProgram dying = contender("echo 'out of memory'; exit 3");
+        ServerProcess server = new ServerProcess(dying, dir.resolve("c"), MemberConfig.alone(Ports.free()), 1 << 20);
+        assertThatThrownBy(server::awaitReady).isInstanceOf(IllegalStateException.class);
+        while (server.isAlive()) {
+            Thread.onSpinWait();
+        }
+
+        ByteArrayOutputStream told = new ByteArrayOutputStream();
+        PrintStream before = System.err;
+        System.setErr(new PrintStream(told, true, UTF_8));
+        try {
+            server.close();
+            server.close();
+        } finally {
+            System.setErr(before);
+        }
+
+        assertThat(told.toString(UTF_8)).containsOnlyOnce("ended by itself with 3, its output ends: out of memory");
+    }
+
+    @Test
+    void aMissingProgramIsSaidAtOnce() {
+        assertThatThrownBy(() -> new ServerProgram("etcd", dir.resolve("none"), List.of()))
+                .hasMessageContaining("no executable");
+        assertThatThrownBy(() -> ServerProgram.of("no-such-program", null, List.of(), List.of()))
+                .hasMessageContaining("--no-such-program");
+    }
+}

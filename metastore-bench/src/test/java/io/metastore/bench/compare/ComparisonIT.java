@@ -1,0 +1,75 @@
+package io.metastore.bench.compare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.bench.FakeEtcd;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.load.KeySpace;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+class ComparisonIT {
+    @TempDir
+    private Path dir;
+
+    /** Notes its name whenever it is asked for a remark. */
+    private record Noting(String name, ServerProgram program, List<String> notes) implements ServerSetup {
+        @Override
+        public Optional<String> remark(ServerProcess server) {
+            notes.add(name);
+            return Optional.of("of " + name);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    @Timeout(180)
+    void whoComesFirstTakesTurnsAndNobodyIsAskedInBetween() throws IOException {
+        CompareOptions options = CommandLine.populateCommand(
+                new CompareOptions(),
+                "--alternations=3",
+                "--retries=0",
+                "--quiet-wait-seconds=0",
+                "--window-seconds=0.1",
+                "--lead-seconds=0",
+                "--warmup-seconds=0.1",
+                "--work-dir=" + dir.resolve("work"));
+        ServerProgram fake = new ServerProgram("fake", FakeEtcd.program(dir), List.of());
+        List<String> notes = new ArrayList<>();
+        List<ServerSetup> sides = List.of(new Noting("one", fake, notes), new Noting("other", fake, notes));
+
+        AtomicInteger loads = new AtomicInteger();
+        Scenario numbered = new Scenario(
+                "get",
+                "get",
+                4,
+                Scenario.Addressed.LEADER,
+                (load, plan) -> load.get(plan).with(Map.of("load", loads.incrementAndGet())),
+                null,
+                null);
+
+        try (ServerLauncher launcher = new ServerLauncher(options.launcher(), List.of(fake));
+                Comparison comparison =
+                        new Comparison(launcher, options, sides, 1, new KeySpace("bench/key/", 1_000), 16)) {
+            List<Alternation> pairs = comparison.measure(numbered).alternations();
+
+            // The first two loads warm up.
+            assertThat(pairs).map(pair -> pair.first().more().get("load")).containsExactlyInAnyOrder(3, 6, 7);
+            assertThat(pairs).map(pair -> pair.second().more().get("load")).containsExactlyInAnyOrder(4, 5, 8);
+            assertThat(notes).isEmpty();
+            assertThat(comparison.remarks()).containsExactly("of one", "of other");
+        }
+    }
+}

@@ -71,7 +71,7 @@ final class ClosingSections {
                 2. **Performance Tuning**
                    - Give clients several connections: one connection is served by one event loop
                    - Send independent writes at the same time: they share one flush
-                   - Compact (`--auto-compaction-retention`) as with etcd; defragmenting is not needed
+                   - Compact (`--auto-compaction-retention`) as with etcd; only a defragmentation frees quota, and it does not block requests
                    - Serializable reads spare the check of leadership where stale data will do
 
                 3. **Monitoring**

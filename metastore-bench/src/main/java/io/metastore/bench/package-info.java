@@ -1,4 +1,4 @@
-/** Measures MetaStore, and real etcd beside it. */
+/** The command line of the benchmark tool. */
 @NullMarked
 package io.metastore.bench;
 

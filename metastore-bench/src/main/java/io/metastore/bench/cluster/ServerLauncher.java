@@ -1,11 +1,11 @@
 package io.metastore.bench.cluster;
 
 import io.metastore.bench.client.http2.ClientEventLoop;
+import io.metastore.bench.driver.Driver;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Pause;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
-import io.metastore.bench.load.LoadTarget;
 import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.Pause;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -153,7 +153,7 @@ public final class ServerLauncher implements AutoCloseable {
     public ServerProcess leaderOf(Cluster cluster) {
         for (int attempt = 0; attempt < LEADER_ATTEMPTS; attempt++) {
             for (ServerProcess member : cluster.members()) {
-                if (loads(member, 1, new KeySpace("", 1), 1).leads(STATUS_LIMIT)) {
+                if (isLeader(member)) {
                     return member;
                 }
             }
@@ -163,11 +163,15 @@ public final class ServerLauncher implements AutoCloseable {
                 + cluster.members().get(0).program().name());
     }
 
-    public static LoadResult require(LoadResult result) {
-        if (result.errors() > 0) {
-            throw new IllegalStateException(result.name() + " failed: " + result.errorTexts());
+    private boolean isLeader(ServerProcess member) {
+        try {
+            return new Driver(LoadTarget.of(client, member.endpoint(), 1, 0).with(member.access()))
+                    .admin(STATUS_LIMIT)
+                    .isLeader();
+        } catch (IllegalStateException e) {
+            progress("no status from " + member.endpoint() + ": " + e.getMessage());
+            return false;
         }
-        return result;
     }
 
     public void delete(Path tree) {

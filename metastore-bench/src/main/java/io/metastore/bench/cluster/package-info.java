@@ -1,4 +1,4 @@
-/** Servers that are started here, each in a directory of its own, and what there is to say about the machine they run on. */
+/** Starts, suspends and stops server processes, each in its own directory. */
 @NullMarked
 package io.metastore.bench.cluster;
 

@@ -1,11 +1,12 @@
 package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.LaunchOptions;
+import io.metastore.bench.scenario.Timing;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -15,11 +16,17 @@ final class CompareOptions {
     @Nullable
     Path etcd;
 
+    @Option(names = "--baseline", description = "launcher of another MetaStore build to compare with, instead of etcd")
+    @Nullable
+    Path baseline;
+
     @Option(names = "--metastore", description = "the program compared with it; else that of this build, or on PATH")
     @Nullable
     Path metastore;
 
-    @Option(names = "--etcd-arg", description = "one more argument for etcd; may be repeated")
+    @Option(
+            names = {"--etcd-arg", "--baseline-arg"},
+            description = "one more argument for etcd; may be repeated")
     List<String> etcdArguments = new ArrayList<>();
 
     @Option(names = "--metastore-arg", description = "one more argument for ours; may be repeated")
@@ -52,17 +59,30 @@ final class CompareOptions {
             description = "measure rows of windows so many times, each on new servers (${DEFAULT-VALUE})")
     int starts;
 
-    @Option(names = "--window-seconds", defaultValue = "4", description = "(${DEFAULT-VALUE})")
-    double windowSeconds;
+    @Option(
+            names = "--window-seconds",
+            description = "length of a window (app rows 0.6 or 1, sweep rows 0.2, others 4)")
+    @Nullable
+    Double windowSeconds;
 
-    @Option(names = "--lead-seconds", defaultValue = "1", description = "load before each window (${DEFAULT-VALUE})")
-    double leadSeconds;
+    @Option(
+            names = "--lead-seconds",
+            description = "unmeasured load before each window (app and sweep rows up to 0.1, others 1)")
+    @Nullable
+    Double leadSeconds;
 
     @Option(
             names = "--warmup-seconds",
-            defaultValue = "24",
-            description = "load on each server before the first row of a kind; later rows a third (${DEFAULT-VALUE})")
-    double warmupSeconds;
+            description = "warm-up before the first row of a kind; later rows get a third. App and sweep rows stop"
+                    + " early once the JIT compilers are idle (3 to 24, depending on the row)")
+    @Nullable
+    Double warmupSeconds;
+
+    @Option(
+            names = "--data-scale",
+            defaultValue = "1",
+            description = "multiplies the data and history of the app and sweep rows (${DEFAULT-VALUE})")
+    double dataScale;
 
     @Option(
             names = "--max-foreign-percent",
@@ -72,16 +92,15 @@ final class CompareOptions {
 
     @Option(
             names = "--retries",
-            defaultValue = "3",
-            description = "alternations measured again, a row (${DEFAULT-VALUE})")
-    int retries;
+            description = "disturbed alternations to repeat per row (app and sweep rows 0, others 3)")
+    @Nullable
+    Integer retries;
 
     @Option(
             names = "--quiet-wait-seconds",
-            defaultValue = "20",
-            description =
-                    "wait at most this long for others to leave the machine, before each alternation (${DEFAULT-VALUE})")
-    int quietWaitSeconds;
+            description = "longest wait for an idle machine before an alternation (app and sweep rows 0, others 20)")
+    @Nullable
+    Integer quietWaitSeconds;
 
     @Option(names = "--no-freeze", description = "let the server that is not measured idle, instead of stopping it")
     boolean noFreeze;
@@ -123,42 +142,55 @@ final class CompareOptions {
         return (int) Math.max(1, gigabytes * 1e9 / valueBytes);
     }
 
-    LaunchOptions launcher() {
+    LaunchOptions launchOptions() {
         return new LaunchOptions(workDir, quotaBytes, connections);
     }
 
-    Duration window() {
-        return seconds(windowSeconds);
+    Duration window(Timing timing) {
+        return seconds(Objects.requireNonNullElse(windowSeconds, timing.window));
     }
 
-    Duration lead() {
-        return seconds(leadSeconds);
+    Duration lead(Timing timing) {
+        return seconds(Objects.requireNonNullElse(leadSeconds, timing.lead));
     }
 
-    /** Between waking a server and loading it. A small part of a window: what a server gets done then is not measured. */
-    Duration settle() {
-        return window().dividedBy(8);
+    /** Returns the pause after resuming a server. It is short, because the server's work in it is not measured. */
+    Duration settle(Timing timing) {
+        return timing.isBrief() ? Duration.ofMillis(5) : window(timing).dividedBy(8);
     }
 
-    Duration warmup() {
-        return seconds(warmupSeconds);
+    Duration warmup(Timing timing) {
+        return seconds(Objects.requireNonNullElse(warmupSeconds, timing.warmup));
+    }
+
+    int retries(Timing timing) {
+        return Objects.requireNonNullElse(retries, timing.isBrief() ? 0 : 3);
+    }
+
+    int quietWaitSeconds(Timing timing) {
+        return Objects.requireNonNullElse(quietWaitSeconds, timing.isBrief() ? 0 : 20);
     }
 
     void check() {
-        if (alternations < 1 || alternations > 1_000 || retries < 0 || retries > 1_000) {
-            throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "alternations %d, retries %d", alternations, retries));
+        if (etcd != null && baseline != null) {
+            throw new IllegalArgumentException("--etcd and --baseline cannot be combined");
         }
-        if (starts < 1 || starts > 100) {
-            throw new IllegalArgumentException("starts: " + starts);
-        }
-        if (quietWaitSeconds < 0 || quietWaitSeconds > 3_600) {
-            throw new IllegalArgumentException("seconds to wait: " + quietWaitSeconds);
-        }
+        checkRange("--alternations", alternations, 1, 1_000);
+        checkRange("--retries", retries, 0, 1_000);
+        checkRange("--starts", starts, 1, 100);
+        checkRange("--quiet-wait-seconds", quietWaitSeconds, 0, 3_600);
+        checkRange("--window-seconds", windowSeconds, 0, 3_600);
+        checkRange("--lead-seconds", leadSeconds, 0, 3_600);
+        checkRange("--warmup-seconds", warmupSeconds, 0, 3_600);
+        checkRange("--data-scale", dataScale, 0.001, 100);
+        checkRange("--connections", connections, 1, 1_000);
         checkGigabytes(snapshotGigabytes);
         checkGigabytes(defragGigabytes);
-        if (connections < 1 || connections > 1_000) {
-            throw new IllegalArgumentException("connections: " + connections);
+    }
+
+    private static void checkRange(String option, @Nullable Number value, Number min, Number max) {
+        if (value != null && !(value.doubleValue() >= min.doubleValue() && value.doubleValue() <= max.doubleValue())) {
+            throw new IllegalArgumentException(option + " must be " + min + " to " + max + ", not " + value);
         }
     }
 
@@ -169,9 +201,7 @@ final class CompareOptions {
     }
 
     private static Duration seconds(double seconds) {
-        if (!(seconds >= 0 && seconds <= 3_600)) {
-            throw new IllegalArgumentException("seconds: " + seconds);
-        }
+
         return Duration.ofNanos((long) (seconds * 1e9));
     }
 }

@@ -1,176 +1,197 @@
 package io.metastore.bench.compare;
 
+import io.metastore.bench.client.AuthTokens;
+import io.metastore.bench.client.EtcdClient;
+import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
-import io.metastore.bench.load.AuthTokens;
-import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.cluster.ServerSetup;
+import io.metastore.bench.driver.ClientKind;
+import io.metastore.bench.driver.Driver;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Pause;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.Pause;
 import io.metastore.bench.measure.CpuSample;
+import io.metastore.bench.runner.Alternation;
+import io.metastore.bench.runner.JitWarmUp;
+import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.runner.ServerUnderTest;
+import io.metastore.bench.scenario.Dataset;
+import io.metastore.bench.scenario.Scenario;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/**
- * Two servers with the same keys, or two clusters, measured in turn. A server that is not measured is stopped, so that what it
- * left for later (compaction, collection) costs its own windows and not the other's; a cluster of several members idles.
- */
+/** Starts two clusters, loads the same data into both and measures scenarios on them with a {@link PairedRunner}. */
 final class Comparison implements AutoCloseable {
-    private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
-    private static final Duration COMPACT_LIMIT = Duration.ofMinutes(2);
+    private static final Duration COMPACT_TIMEOUT = Duration.ofMinutes(2);
 
-    /** A side, its servers, and what their clients show. */
-    private record Party(ServerSetup side, Cluster cluster, AuthTokens tokens) {}
+    private record Side(ServerSetup setup, Cluster cluster, AuthTokens tokens) {}
 
     private final ServerLauncher launcher;
     private final CompareOptions options;
-    private final KeySpace keys;
-    private final int valueBytes;
-    private final List<Party> parties = new ArrayList<>();
+    private final Map<ServerUnderTest, Side> sides = new LinkedHashMap<>();
+    private final PairedRunner runner;
     private final Set<String> warmKinds = new HashSet<>();
+    private final Set<ClientKind> warmClients = EnumSet.noneOf(ClientKind.class);
+    private Dataset dataset;
 
-    Comparison(
-            ServerLauncher launcher,
-            CompareOptions options,
-            List<ServerSetup> sides,
-            int members,
-            KeySpace keys,
-            int valueBytes) {
+    Comparison(ServerLauncher launcher, CompareOptions options, List<ServerSetup> setups, int members, Dataset first) {
         this.launcher = launcher;
         this.options = options;
-        this.keys = keys;
-        this.valueBytes = valueBytes;
-        for (ServerSetup side : sides) {
-            Cluster cluster = launcher.startCluster(side.program(), members);
-            Loads opening = loads(cluster, Scenario.Addressed.LEADER);
-            Party party = new Party(side, cluster, side.prepare(opening));
-            parties.add(party);
-            LoadResult filled =
-                    ServerLauncher.require(opening.with(party.tokens.user()).fill(100, 16, FILL_LIMIT));
-            ServerLauncher.progress(String.format(
-                    Locale.ROOT, "%s filled with %d keys, %.0f/s", side.name(), keys.count(), filled.perSecond()));
-            freeze(cluster);
+        this.dataset = first;
+        for (ServerSetup setup : setups) {
+            Cluster cluster = launcher.startCluster(setup.program(), members);
+            sides.put(
+                    ServerUnderTest.leaderOf(cluster, launcher),
+                    new Side(setup, cluster, setup.prepare(loads(cluster, false))));
         }
+        this.runner = new PairedRunner(List.copyOf(sides.keySet()), !options.noFreeze);
+        load(first);
     }
 
-    private Loads loads(Cluster cluster, Scenario.Addressed addressed) {
-        boolean one = cluster.members().size() == 1;
-        List<ServerProcess> members =
-                one || addressed == Scenario.Addressed.ALL ? cluster.members() : List.of(launcher.leaderOf(cluster));
-        return launcher.loads(cluster, members, keys, valueBytes);
-    }
-
-    private WindowRow.Names names() {
-        return new WindowRow.Names(
-                parties.get(0).side.name(), parties.get(1).side.name());
-    }
-
-    WindowRow measure(Scenario spec) {
-        boolean first = warmKinds.add(spec.kind());
-        Duration warmup = first ? options.warmup() : options.warmup().dividedBy(3);
-        eachInTurn(0, spec.addressed(), (party, load) -> {
-            if (spec.writes()) {
-                load.with(party.tokens.root()).ensureCompacted(COMPACT_LIMIT);
+    private void load(Dataset next) {
+        dataset = next;
+        runner.run(0, Duration.ZERO, server -> {
+            Loads loads = loads(server, false);
+            try (EtcdClient client = loads.driver().target().connect(ClientKind.OWN)) {
+                next.writer().accept(loads.through(new Driver(loads.driver().target(), client)));
             }
-            return load(spec, party, load, new Loads.Plan(spec.inFlight(), Duration.ZERO, warmup));
         });
-        Loads.Plan plan = new Loads.Plan(spec.inFlight(), options.lead(), options.window());
-        List<Alternation> all = new ArrayList<>();
-        int most = options.alternations + options.retries;
-        while (all.size() < most && quiet(all).size() < options.alternations) {
-            awaitQuiet();
-            List<LoadResult> pair =
-                    eachInTurn(all.size(), spec.addressed(), (party, load) -> load(spec, party, load, plan));
-            all.add(new Alternation(pair.get(0), pair.get(1)));
-        }
-        List<Alternation> quiet = quiet(all);
-        boolean disturbed = quiet.size() < options.alternations;
-        List<Alternation> kept = disturbed
-                ? all.stream()
-                        .sorted(Comparator.comparingDouble(Alternation::foreignShare))
-                        .limit(options.alternations)
-                        .toList()
-                : quiet;
-        return new WindowRow(spec.id(), names(), List.of(kept), disturbed, spec.throughput(), spec.p99());
     }
 
-    /** Waits until the machine is little used, or for as long as it may. */
-    private void awaitQuiet() {
-        for (int i = 0; i < options.quietWaitSeconds; i++) {
+    WindowRow measure(Scenario scenario) {
+        if (!scenario.dataset().equals(dataset)) {
+            load(scenario.dataset());
+        }
+        if (scenario.traits().contains(Scenario.Trait.COMPACT_FIRST)) {
+            runner.run(0, Duration.ZERO, server -> loads(server, false)
+                    .withToken(side(server).tokens.root())
+                    .ensureCompacted(COMPACT_TIMEOUT));
+        }
+        // Connections stay open for the whole row, so that their buffers and flow-control windows are warm.
+        Map<List<Endpoint>, EtcdClient> clients = new HashMap<>();
+        BiFunction<ServerUnderTest, Window, LoadResult> run = (server, window) -> {
+            Loads loads = loads(server, scenario.traits().contains(Scenario.Trait.ALL_MEMBERS));
+            // An application shares one jetcd client among its threads.
+            LoadTarget target = loads.driver()
+                    .target()
+                    .withConnections(scenario.client() == ClientKind.JETCD ? 1 : options.connections);
+            EtcdClient client =
+                    clients.computeIfAbsent(target.endpoints(), unused -> target.connect(scenario.client()));
+            return scenario.load()
+                    .run(loads.through(new Driver(target, client)), window)
+                    .orThrow();
+        };
+        try {
+            warmUp(scenario, run);
+            return alternate(scenario, run);
+        } finally {
+            clients.values().forEach(EtcdClient::close);
+        }
+    }
+
+    private void warmUp(Scenario scenario, BiFunction<ServerUnderTest, Window, LoadResult> run) {
+        Timing timing = scenario.timing();
+        // The first row through a client also warms up the transport, however brief that row is.
+        Duration full = options.warmup(warmClients.add(scenario.client()) ? Timing.LONG : timing);
+        Duration limit = warmKinds.add(scenario.kind()) ? full : full.dividedBy(3);
+        Window step = new Window(scenario.inFlight(), Duration.ZERO, timing.isBrief() ? options.window(timing) : limit);
+        // MetaStore goes first, so that its compiler and the client's work at the same time.
+        runner.run(1, Duration.ZERO, server -> JitWarmUp.run(limit, () -> run.apply(server, step)));
+    }
+
+    private WindowRow alternate(Scenario scenario, BiFunction<ServerUnderTest, Window, LoadResult> run) {
+        Timing timing = scenario.timing();
+        Window window = new Window(scenario.inFlight(), options.lead(timing), options.window(timing));
+        List<Alternation> all = new ArrayList<>();
+        int quiet = 0;
+        while (quiet < options.alternations && all.size() < options.alternations + options.retries(timing)) {
+            awaitQuiet(options.quietWaitSeconds(timing));
+            List<LoadResult> pair =
+                    runner.measure(all.size(), options.settle(timing), server -> run.apply(server, window));
+            Alternation alternation = new Alternation(pair.get(0), pair.get(1));
+            all.add(alternation);
+            quiet += isQuiet(alternation.foreignShare()) ? 1 : 0;
+        }
+        while (all.size() > options.alternations) {
+            all.remove(Collections.max(all, Comparator.comparingDouble(Alternation::foreignShare)));
+        }
+        List<String> names =
+                sides.values().stream().map(side -> side.setup.name()).toList();
+        // The kernel's CPU accounting is too coarse to judge a brief window by itself.
+        boolean disturbed = timing.isBrief() ? 2 * quiet < options.alternations : quiet < options.alternations;
+        return new WindowRow(
+                scenario.id(),
+                new WindowRow.Names(names.get(0), names.get(1)),
+                List.of(all),
+                disturbed,
+                scenario.throughputGoal(),
+                scenario.p99Goal());
+    }
+
+    private void awaitQuiet(int maxSeconds) {
+        for (int i = 0; i < maxSeconds; i++) {
             CpuSample before = CpuSample.take(List.of());
             Pause.millis(1_000);
-            if (before.until(CpuSample.take(List.of())).foreignShare() * 100 <= options.maxForeignPercent) {
+            if (isQuiet(before.until(CpuSample.take(List.of())).foreignShare())) {
                 return;
             }
         }
     }
 
-    private List<Alternation> quiet(List<Alternation> all) {
-        return all.stream()
-                .filter(a -> a.foreignShare() * 100 <= options.maxForeignPercent)
-                .toList();
+    private boolean isQuiet(double foreignShare) {
+        return foreignShare * 100 <= options.maxForeignPercent;
     }
 
-    private static LoadResult load(Scenario spec, Party party, Loads loads, Loads.Plan plan) {
-        return spec.load().apply(loads.with(party.tokens.user()), plan);
+    /** Runs an action on each side and returns the results in the order of the sides. */
+    <T> List<T> inTurn(int round, Function<Loads, T> action) {
+        return runner.measure(round, options.settle(Timing.LONG), server -> action.apply(loads(server, false)));
     }
 
-    /**
-     * What the servers say of themselves. For when all is measured: a JVM that has answered over HTTP compiles its network code
-     * anew, and is no longer like the other.
-     */
+    /** Queries the servers' own counters. Call it last: serving HTTP makes a JVM recompile its network code. */
     List<String> remarks() {
         List<String> remarks = new ArrayList<>();
-        for (Party party : parties) {
-            party.cluster.thaw();
-            party.cluster.members().forEach(server -> party.side.remark(server).ifPresent(remarks::add));
-        }
+        runner.run(0, Duration.ZERO, server -> {
+            Side side = side(server);
+            side.cluster.members().forEach(member -> side.setup.remark(member).ifPresent(remarks::add));
+        });
         return remarks;
     }
 
-    /** Something done on each side, with only the one awake that is under load; answered in the order of the sides. */
-    <T> List<T> inTurn(int round, Function<Loads, T> load) {
-        return eachInTurn(
-                round, Scenario.Addressed.LEADER, (party, loads) -> load.apply(loads.with(party.tokens.user())));
+    private Side side(ServerUnderTest server) {
+        return Objects.requireNonNull(sides.get(server));
     }
 
-    private <T> List<T> eachInTurn(int round, Scenario.Addressed addressed, BiFunction<Party, Loads, T> load) {
-        List<T> results = new ArrayList<>();
-        for (Party party : turned(parties, round)) {
-            party.cluster.thaw();
-            Pause.millis(options.settle().toMillis());
-            results.add(load.apply(party, loads(party.cluster, addressed)));
-            freeze(party.cluster);
-        }
-        return turned(results, round);
+    private Loads loads(ServerUnderTest server, boolean allMembers) {
+        return loads(side(server).cluster, allMembers)
+                .withToken(side(server).tokens.user());
     }
 
-    /** Who comes first takes turns, so that a machine that gets slower, or faster, does so for both. */
-    private static <T> List<T> turned(List<T> two, int round) {
-        List<T> turned = new ArrayList<>(two);
-        if (round % 2 == 1) {
-            Collections.reverse(turned);
-        }
-        return turned;
-    }
-
-    private void freeze(Cluster cluster) {
-        if (!options.noFreeze) {
-            cluster.freeze();
-        }
+    private Loads loads(Cluster cluster, boolean allMembers) {
+        List<ServerProcess> addressed =
+                allMembers || cluster.members().size() == 1 ? cluster.members() : List.of(launcher.leaderOf(cluster));
+        return launcher.loads(
+                cluster, addressed, dataset.keys(), dataset.values().valueBytes());
     }
 
     @Override
     public void close() {
-        parties.forEach(party -> party.cluster.members().forEach(launcher::stop));
+        sides.values().forEach(side -> side.cluster.members().forEach(launcher::stop));
     }
 }

@@ -1,8 +1,9 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -18,16 +19,17 @@ record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) 
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(20);
 
     static LoadResult warmUp(Loads loads, CompareOptions options) {
-        return ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup())));
+        return loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
+                .orThrow();
     }
 
     static ConcurrentPuts measure(Loads loads, CompareOptions options, Supplier<LoadResult> call) {
-        LoadResult before =
-                ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, options.lead(), options.window())));
+        LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG)))
+                .orThrow();
         CompletableFuture<LoadResult> called = CompletableFuture.supplyAsync(call, ConcurrentPuts::onThread);
         LoadResult meanwhile = loads.putWhile(() -> !called.isDone(), BETWEEN_LOOKS, IN_FLIGHT);
         try {
-            return new ConcurrentPuts(before, meanwhile, ServerLauncher.require(called.join()));
+            return new ConcurrentPuts(before, meanwhile, called.join().orThrow());
         } catch (CompletionException e) {
             throw new IllegalStateException(String.valueOf(e.getMessage()), e);
         }

@@ -1,7 +1,8 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.Spread;
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;

@@ -1,8 +1,9 @@
 package io.metastore.bench.compare;
 
+import io.metastore.bench.cluster.Pairing;
 import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.scenario.Dataset;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -23,10 +24,10 @@ final class DefragRows implements RowGroup {
 
     @Override
     public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
-        KeySpace keys = new KeySpace("bench/key/", options.defragKeys(VALUE_BYTES));
+        Dataset dataset = Dataset.filled("bench/key/", options.defragKeys(VALUE_BYTES), VALUE_BYTES);
         ConcurrentPutsTable table = new ConcurrentPutsTable(ID, report);
         try (Comparison comparison =
-                new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, keys, VALUE_BYTES)) {
+                new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, dataset)) {
             for (int i = 0; i < Math.min(MOST_ALTERNATIONS, options.alternations); i++) {
                 table.add(comparison.inTurn(i, loads -> {
                     overwrite(loads);
@@ -41,7 +42,7 @@ final class DefragRows implements RowGroup {
 
     /** Leaves as much that can be given back as there is to keep. */
     private static void overwrite(Loads loads) {
-        ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
-        ServerLauncher.require(loads.compact(FILL_LIMIT));
+        loads.fill(100, 16, FILL_LIMIT).orThrow();
+        loads.compact(FILL_LIMIT).orThrow();
     }
 }

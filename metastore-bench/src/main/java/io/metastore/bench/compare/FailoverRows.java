@@ -4,11 +4,13 @@ import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.cluster.Spread;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Pause;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
-import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.Pause;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +32,7 @@ final class FailoverRows implements RowGroup {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
     private static final int VALUE_BYTES = 256;
-    private static final Loads.Plan ONE = new Loads.Plan(1, Duration.ZERO, Duration.ofMillis(1));
+    private static final Window ONE = new Window(1, Duration.ZERO, Duration.ofMillis(1));
 
     @Override
     public List<String> ids() {
@@ -54,8 +56,12 @@ final class FailoverRows implements RowGroup {
         for (int i = 0; i < options.alternations; i++) {
             Cluster cluster = new Cluster(members);
             ServerProcess leader = launcher.leaderOf(cluster);
-            ServerLauncher.require(launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES)
-                    .put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, i == 0 ? options.warmup() : options.window())));
+            launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES)
+                    .put(new Window(
+                            IN_FLIGHT,
+                            Duration.ZERO,
+                            i == 0 ? options.warmup(Timing.LONG) : options.window(Timing.LONG)))
+                    .orThrow();
             members.remove(leader);
             seconds.add(gap(launcher, leader, members));
             ServerLauncher.progress(

@@ -5,10 +5,12 @@ import io.metastore.bench.cluster.MemberConfig;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Pause;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.Pause;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -45,13 +47,16 @@ final class InstallRows implements RowGroup {
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
         // So many to a transaction that etcd's log is cut off behind a snapshot of its own too.
-        ServerLauncher.require(loads.fill(20, 16, Duration.ofMinutes(30)));
-        ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup())));
+        loads.fill(20, 16, Duration.ofMinutes(30)).orThrow();
+        loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
+                .orThrow();
         for (int i = 0; i < options.alternations; i++) {
             Pause.millis(Duration.ofSeconds(SETTLE_SECONDS).toMillis());
-            LoadResult before = ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, options.lead(), IDLE)));
+            LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), IDLE))
+                    .orThrow();
             MemberConfig config = launcher.configureNewMember(cluster);
-            long id = loads.addMember(config.ports().peerUrl(), CHANGE_LIMIT);
+            long id =
+                    loads.driver().admin(CHANGE_LIMIT).addMember(config.ports().peerUrl());
             ServerProcess added = launcher.startNewMember(program, config);
             long limit = System.nanoTime() + LIMIT.toNanos();
             LoadResult meanwhile = loads.putWhile(
@@ -61,7 +66,7 @@ final class InstallRows implements RowGroup {
             seen.add(seconds, before, meanwhile);
             ServerLauncher.progress(
                     String.format(Locale.ROOT, "%s took a member in within %.1f s", program.name(), seconds));
-            loads.removeMember(id, CHANGE_LIMIT);
+            loads.driver().admin(CHANGE_LIMIT).removeMember(id);
             launcher.stop(added);
             launcher.delete(added.dir());
         }

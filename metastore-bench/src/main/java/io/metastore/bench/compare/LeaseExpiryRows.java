@@ -4,9 +4,12 @@ import io.metastore.bench.cluster.Cluster;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.scenario.Goal;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -46,12 +49,14 @@ final class LeaseExpiryRows implements RowGroup {
         DisturbedPuts seen = new DisturbedPuts();
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
-        ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup())));
+        loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
+                .orThrow();
         for (int i = 0; i < options.alternations; i++) {
             long due = System.nanoTime() + UNTIL_DUE.toNanos();
-            ServerLauncher.require(loads.grantDueAt(due, LEASES, UNTIL_DUE));
-            LoadResult before = ServerLauncher.require(loads.put(new Loads.Plan(IN_FLIGHT, options.lead(), IDLE)));
-            if (loads.leases(CALL_LIMIT) != LEASES || System.nanoTime() > due) {
+            loads.leases().grantDueAt(due, LEASES, UNTIL_DUE).orThrow();
+            LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), IDLE))
+                    .orThrow();
+            if (loads.driver().admin(CALL_LIMIT).leaseCount() != LEASES || System.nanoTime() > due) {
                 throw new IllegalStateException("leases were gone before they were due");
             }
             loads.putWhile(() -> System.nanoTime() < due, Duration.ofMillis(1), 1);
@@ -60,7 +65,7 @@ final class LeaseExpiryRows implements RowGroup {
             LoadResult meanwhile = loads.putWhile(
                     () -> {
                         long now = System.nanoTime();
-                        gone[0] = loads.leases(CALL_LIMIT) == 0 ? now : 0;
+                        gone[0] = loads.driver().admin(CALL_LIMIT).leaseCount() == 0 ? now : 0;
                         return gone[0] == 0 && now - due < LIMIT.toNanos();
                     },
                     BETWEEN_LOOKS,

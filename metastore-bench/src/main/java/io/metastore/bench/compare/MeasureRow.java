@@ -1,6 +1,7 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.Spread;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -15,7 +16,9 @@ record MeasureRow(
         Spread ours,
         @Nullable Goal goal) {
 
-    static final List<String> COLUMNS = List.of("row", "measure", "etcd (min..max)", "ours (min..max)", "goal", "met");
+    static List<String> columns(String baseline) {
+        return List.of("row", "measure", baseline + " (min..max)", "ours (min..max)", "goal", "met");
+    }
 
     boolean met() {
         return goal == null || goal.met(ours.median());

@@ -1,12 +1,15 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.ServerProcess;
-import io.metastore.bench.workload.WorkloadRun;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.runner.ServerUnderTest;
+import io.metastore.bench.scenario.WorkloadScenario;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +27,11 @@ final class RateCheck {
     private static final double LEAST_RATIO = 0.5;
     private static final int ATTEMPTS = 3;
 
-    private final ServerProcess etcd;
-    private final ServerProcess ours;
-    private int runs;
+    private final PairedRunner runner;
+    private int round;
 
-    RateCheck(ServerProcess etcd, ServerProcess ours) {
-        this.etcd = etcd;
-        this.ours = ours;
+    RateCheck(ServerUnderTest etcd, ServerUnderTest ours) {
+        this.runner = new PairedRunner(List.of(etcd, ours), true);
     }
 
     /** One case of the outcome for each workload. */
@@ -44,7 +45,6 @@ final class RateCheck {
             }
             outcome.add("beside etcd: " + workload, failure);
         }
-        ours.thaw();
     }
 
     /** Null: the ratio was high enough once, and is not looked at again. */
@@ -61,28 +61,13 @@ final class RateCheck {
     }
 
     private double ratio(String workload, PrintWriter out) {
-        double below = rate(workload, etcd, ours);
-        double above = rate(workload, ours, etcd);
-        double ratio = below == 0 ? 0 : above / below;
+        List<LoadResult> pair = runner.measure(round++, Duration.ZERO, server -> WorkloadScenario.of(workload)
+                .run(server.endpoint(), server.pid(), "--strict")
+                .orThrow()
+                .summary(ProcessUsage.Memory.UNKNOWN));
+        double ratio = pair.get(1).perSecond() / pair.get(0).perSecond();
         out.println(String.format(Locale.ROOT, "%s: %.2f of etcd's rate", workload, ratio));
         out.flush();
         return ratio;
-    }
-
-    /** Operations or events a second, while the other server is stopped. */
-    private double rate(String workload, ServerProcess server, ServerProcess other) {
-        other.freeze();
-        server.thaw();
-        List<String> arguments = new ArrayList<>(List.of(workload.split(" ", -1)));
-        arguments.addAll(List.of("--strict", "--key-prefix=/rate" + runs++, "--endpoint=" + server.endpoint()));
-        WorkloadRun run = WorkloadRun.of(arguments);
-        if (run.exitCode() != 0) {
-            throw new IllegalStateException(server.program().name() + ": " + run.text());
-        }
-        return run.numbers().get("rows") instanceof List<?> rows
-                        && rows.get(0) instanceof Map<?, ?> first
-                        && first.get("per_second") instanceof Number rate
-                ? rate.doubleValue()
-                : 0;
     }
 }

@@ -1,46 +1,81 @@
 package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Markdown;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
-/** What a comparison found, as markdown and as JSON. */
+/** Collects the results of a comparison, logs each as it arrives, and renders them as Markdown and JSON. */
 final class Report {
     private final Map<String, Object> environment;
+    private final String baseline;
+    private final int plannedRows;
+    private final long startNanos = System.nanoTime();
+    private final Set<String> completed = new HashSet<>();
     private final Map<String, WindowRow> windows = new LinkedHashMap<>();
     private final List<String> remarks = new ArrayList<>();
     private final List<MeasureRow> measures = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
 
-    Report(Map<String, Object> environment) {
+    Report(Map<String, Object> environment, String baseline, int plannedRows) {
         this.environment = environment;
+        this.baseline = baseline;
+        this.plannedRows = plannedRows;
     }
 
-    /** A row that is there already gets this as a further start of its servers. */
+    /** Adds a row. A second row with the same ID counts as another start of the servers. */
     void add(WindowRow row) {
         windows.merge(row.id(), row, WindowRow::plus);
-        ServerLauncher.progress(String.join(" | ", row.cells()));
+        progress(
+                row.id(),
+                "%s; %s / %s: %s ops/s, %s us CPU/op"
+                        .formatted(
+                                SummaryTables.ratio(row),
+                                row.names().first(),
+                                row.names().second(),
+                                SummaryTables.both(row, LoadResult::perSecond),
+                                SummaryTables.both(row, LoadResult::serverMicrosPerOperation)));
     }
 
     void add(MeasureRow row) {
         measures.add(row);
-        ServerLauncher.progress(String.join(" | ", row.cells()));
+        progress(row.id(), String.join(" | ", row.cells().subList(1, 4)));
     }
 
     void remark(String text) {
         remarks.add(text);
     }
 
-    /** A row that could not be measured. */
-    void fail(String id, RuntimeException why) {
-        failures.add(id + ": " + why.getMessage());
-        ServerLauncher.progress(id + " failed: " + why.getMessage());
+    void fail(String id, RuntimeException cause) {
+        failures.add(id + ": " + cause.getMessage());
+        progress(id, "FAILED: " + cause.getMessage());
+    }
+
+    private void progress(String id, String result) {
+        completed.add(id);
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        ServerLauncher.progress(String.format(
+                Locale.ROOT,
+                "[%d/%d %d:%02d] %s: %s",
+                completed.size(),
+                plannedRows,
+                elapsed.toMinutes(),
+                elapsed.toSecondsPart(),
+                id,
+                result));
     }
 
     boolean failed() {
@@ -53,29 +88,28 @@ final class Report {
                 out.append("- ").append(key).append(": ").append(value).append('\n'));
         if (!windows.isEmpty()) {
             out.append(
-                    "\nRatios are the second to the first, median of the alternations, or of the starts where there are several. ~: others used the machine meanwhile.\n");
+                    "\nA ratio is the second server's figure divided by the first's: the median of the alternations, or of the starts if"
+                            + " there are several. ~ marks rows during which other processes used the CPU.\n");
         }
-        for (WindowRow.Names names :
-                windows.values().stream().map(WindowRow::names).distinct().toList()) {
-            out.append('\n');
-            table(
-                    out,
-                    WindowRow.columns(names),
-                    windows.values().stream()
-                            .filter(row -> row.names().equals(names))
-                            .map(WindowRow::cells)
-                            .toList());
-        }
+        List<WindowRow> worstFirst = windows.values().stream()
+                .sorted(Comparator.comparingDouble(row -> row.ratio().median()))
+                .toList();
+        out.append(SummaryTables.of(
+                worstFirst.stream().filter(SummaryTables::covers).toList()));
+        worstFirst.stream()
+                .filter(row -> !SummaryTables.covers(row))
+                .collect(Collectors.groupingBy(
+                        WindowRow::names,
+                        LinkedHashMap::new,
+                        Collectors.mapping(WindowRow::cells, Collectors.toList())))
+                .forEach((names, lines) -> out.append('\n').append(Markdown.table(WindowRow.columns(names), lines)));
         if (!measures.isEmpty()) {
-            out.append('\n');
-            table(
-                    out,
-                    MeasureRow.COLUMNS,
-                    measures.stream().map(MeasureRow::cells).toList());
+            out.append('\n')
+                    .append(Markdown.table(
+                            MeasureRow.columns(baseline),
+                            measures.stream().map(MeasureRow::cells).toList()));
         }
-        list(out, "Remarks", remarks);
-        list(out, "Not measured", failures);
-        return out.toString();
+        return out + list("Remarks", remarks) + list("Not measured", failures);
     }
 
     void writeJson(Path file) throws IOException {
@@ -88,20 +122,7 @@ final class Report {
         Files.writeString(file, Json.write(all));
     }
 
-    private static void list(StringBuilder out, String title, List<String> items) {
-        if (!items.isEmpty()) {
-            out.append('\n').append(title).append(":\n\n");
-            items.forEach(item -> out.append("- ").append(item).append('\n'));
-        }
-    }
-
-    private static void table(StringBuilder out, List<String> columns, List<List<String>> rows) {
-        line(out, columns);
-        line(out, columns.stream().map(column -> "---").toList());
-        rows.forEach(row -> line(out, row));
-    }
-
-    private static void line(StringBuilder out, List<String> cells) {
-        out.append("| ").append(String.join(" | ", cells)).append(" |\n");
+    private static String list(String title, List<String> items) {
+        return items.isEmpty() ? "" : "\n" + title + ":\n\n" + Markdown.list(items);
     }
 }

@@ -3,11 +3,14 @@ package io.metastore.bench.compare;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.cluster.Spread;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Pause;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
-import io.metastore.bench.load.Pause;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -79,9 +82,9 @@ final class ScaleRows implements RowGroup {
         for (int i = 0; i < RESTARTS; i++) {
             ServerProcess again = launcher.restart(large);
             ready.add(again.untilReady().toNanos() / 1e9);
-            LoadResult get =
-                    ServerLauncher.require(launcher.loads(again, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES)
-                            .get(new Loads.Plan(1, Duration.ZERO, Duration.ofMillis(1))));
+            LoadResult get = launcher.loads(again, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES)
+                    .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
+                    .orThrow();
             firstGet.add((System.nanoTime() - again.startNanos()) / 1e9);
             resident.add(get.serverMemory().residentBytes() / 1048576.0);
             launcher.stop(again);
@@ -97,24 +100,24 @@ final class ScaleRows implements RowGroup {
 
     private static Rates rates(ServerLauncher launcher, CompareOptions options, ServerProcess server, int keys) {
         Loads loads = launcher.loads(server, new KeySpace("bench/key/", keys), VALUE_BYTES);
-        LoadResult filled = ServerLauncher.require(loads.fill(100, 16, Duration.ofHours(2)));
+        LoadResult filled = loads.fill(100, 16, Duration.ofHours(2)).orThrow();
         ServerLauncher.progress(String.format(
                 Locale.ROOT, "%s filled with %d keys, %.0f/s", server.program().name(), keys, filled.perSecond()));
         Pause.millis(Duration.ofSeconds(SETTLE_SECONDS).toMillis());
-        Loads.Plan warm = new Loads.Plan(IN_FLIGHT, Duration.ZERO, options.warmup());
-        Loads.Plan plan = new Loads.Plan(IN_FLIGHT, options.lead(), options.window());
-        ServerLauncher.require(loads.put(warm));
+        Window warm = new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG));
+        Window plan = new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG));
+        loads.put(warm).orThrow();
         Spread puts = repeated(() -> loads.put(plan));
-        ServerLauncher.require(loads.get(warm));
+        loads.get(warm).orThrow();
         Spread gets = repeated(() -> loads.get(plan));
-        double resident = ServerLauncher.require(loads.get(plan)).serverMemory().residentBytes() / 1048576.0;
+        double resident = loads.get(plan).orThrow().serverMemory().residentBytes() / 1048576.0;
         return new Rates(puts, gets, resident);
     }
 
     private static Spread repeated(Supplier<LoadResult> load) {
         double[] rates = new double[3];
         for (int i = 0; i < rates.length; i++) {
-            rates[i] = ServerLauncher.require(load.get()).perSecond();
+            rates[i] = load.get().orThrow().perSecond();
         }
         return Spread.of(rates);
     }

@@ -2,8 +2,9 @@ package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.LaunchOptions;
 import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.ServerUnderTest;
+import io.metastore.bench.scenario.WorkloadScenario;
 import io.metastore.bench.workload.WorkloadRun;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -84,14 +85,15 @@ public final class SmokeCommand implements Callable<Integer> {
         TestReport outcome = new TestReport("load-test");
         try (ServerLauncher launcher =
                 new ServerLauncher(new LaunchOptions(workDir, QUOTA_BYTES, 1), List.of(program))) {
-            ServerProcess server = launcher.startFresh(program);
+            ServerUnderTest server = ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher);
             for (String workload : WORKLOADS) {
                 String text = run(workload, server, outcome);
                 out.println(text);
                 out.flush();
             }
             if (real.isPresent()) {
-                new RateCheck(launcher.startFresh(real.get()), server).run(outcome, out);
+                new RateCheck(ServerUnderTest.leaderOf(launcher.startCluster(real.get(), 1), launcher), server)
+                        .run(outcome, out);
             }
         } catch (IllegalStateException e) {
             // The server did not start, or is gone.
@@ -105,11 +107,8 @@ public final class SmokeCommand implements Callable<Integer> {
         return outcome.failed() == 0 ? 0 : 1;
     }
 
-    private static String run(String workload, ServerProcess server, TestReport outcome) {
-        List<String> arguments = new ArrayList<>(List.of(workload.split(" ", -1)));
-        arguments.addAll(List.of(
-                "--strict", "--limit-seconds=120", "--endpoint=" + server.endpoint(), "--server-pid=" + server.pid()));
-        WorkloadRun run = WorkloadRun.of(arguments);
+    private static String run(String workload, ServerUnderTest server, TestReport outcome) {
+        WorkloadRun run = WorkloadScenario.of(workload).run(server.endpoint(), server.pid(), "--strict");
         outcome.add(workload, run.exitCode() == 0 ? null : run.text());
         return run.text();
     }

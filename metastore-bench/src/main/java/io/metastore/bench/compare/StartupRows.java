@@ -2,8 +2,9 @@ package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
-import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +26,9 @@ final class StartupRows implements RowGroup {
         for (int i = 0; i < options.alternations; i++) {
             for (int c = 0; c < 2; c++) {
                 ServerProcess server = launcher.startFresh(launcher.programs().get(c));
-                ServerLauncher.require(launcher.loads(server, new KeySpace("bench/first/", 1), 256)
-                        .fill(1, 1, Duration.ofSeconds(30)));
+                launcher.loads(server, new KeySpace("bench/first/", 1), 256)
+                        .fill(1, 1, Duration.ofSeconds(30))
+                        .orThrow();
                 firstPut.get(c).add((System.nanoTime() - server.startNanos()) / 1e9);
                 ready.get(c).add(server.untilReady().toNanos() / 1e9);
                 launcher.stop(server);

@@ -2,10 +2,12 @@ package io.metastore.bench.compare;
 
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
-import io.metastore.bench.cluster.Spread;
+import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
+import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,10 +31,10 @@ final class StreamRows implements RowGroup {
         for (int c = 0; c < 2; c++) {
             ServerProcess server = launcher.startFresh(launcher.programs().get(c));
             Loads loads = launcher.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);
-            ServerLauncher.require(loads.fill(100, 16, Duration.ofMinutes(30)));
-            ServerLauncher.require(loads.stream(options.warmup()));
+            loads.fill(100, 16, Duration.ofMinutes(30)).orThrow();
+            loads.stream(options.warmup(Timing.LONG)).orThrow();
             for (int i = 0; i < options.alternations; i++) {
-                LoadResult stream = ServerLauncher.require(loads.stream(Duration.ZERO));
+                LoadResult stream = loads.stream(Duration.ZERO).orThrow();
                 rates.get(c).add(stream.megabytesPerSecond());
                 growth.get(c).add((bytes(stream, "rss_most_bytes") - bytes(stream, "rss_before_bytes")) / 1048576);
             }

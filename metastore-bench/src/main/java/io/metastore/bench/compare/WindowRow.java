@@ -1,7 +1,9 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.cluster.Spread;
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.runner.Alternation;
+import io.metastore.bench.scenario.Goal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -174,11 +176,11 @@ record WindowRow(
         return map;
     }
 
-    private double first(ToDoubleFunction<LoadResult> of) {
+    double first(ToDoubleFunction<LoadResult> of) {
         return median(a -> of.applyAsDouble(a.first()));
     }
 
-    private double second(ToDoubleFunction<LoadResult> of) {
+    double second(ToDoubleFunction<LoadResult> of) {
         return median(a -> of.applyAsDouble(a.second()));
     }
 

@@ -1,4 +1,4 @@
-/** Servers that are started here: real etcd and MetaStore, measured in turn, and MetaStore under every workload. */
+/** The {@code compare} and {@code smoke} commands, and the measurements of restarts, failover and maintenance. */
 @NullMarked
 package io.metastore.bench.compare;
 

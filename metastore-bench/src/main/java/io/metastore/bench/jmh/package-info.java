@@ -1,4 +1,4 @@
-/** Microbenchmarks: single operations against a member in the same JVM, and against the store alone. */
+/** JMH microbenchmarks of single operations, on an embedded member and on the store alone. */
 @NullMarked
 package io.metastore.bench.jmh;
 

@@ -1,23 +1,22 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.client.http2.ByteSink;
+import io.metastore.bench.client.Request;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
-/** Keys numbered 0 to count - 1: a prefix and ten digits, so that all have one length and byte order is number order. */
+/** Keys numbered from 0: a prefix and ten digits, so that all have the same length and sort in numeric order. */
 public final class KeySpace {
     private static final int DIGITS = 10;
 
     private final int count;
     private final byte[] prefix;
-    private final byte[] key;
 
     public KeySpace(String prefix, int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("a key space of " + count + " keys");
+            throw new IllegalArgumentException("a key space needs at least one key, not " + count);
         }
         this.count = count;
         this.prefix = prefix.getBytes(StandardCharsets.UTF_8);
-        this.key = (prefix + "0".repeat(DIGITS)).getBytes(StandardCharsets.UTF_8);
     }
 
     public int count() {
@@ -25,11 +24,11 @@ public final class KeySpace {
     }
 
     int keyBytes() {
-        return key.length;
+        return prefix.length + DIGITS;
     }
 
-    /** The bytes of a key; good until the next call. */
-    byte[] key(int number) {
+    public byte[] key(int number) {
+        byte[] key = Arrays.copyOf(prefix, keyBytes());
         int rest = number;
         for (int i = key.length - 1; i >= prefix.length; i--) {
             key[i] = (byte) ('0' + rest % 10);
@@ -38,25 +37,17 @@ public final class KeySpace {
         return key;
     }
 
-    /** Writes {@code key} and {@code range_end} of all keys, as fields 1 and 2. */
-    void putWholeRange(ByteSink out) {
-        putWholeRange(out, 1);
+    /** Returns the number that the digits of a key stand for. The result is arbitrary for a foreign key. */
+    public int numberOf(byte[] key) {
+        int number = 0;
+        for (int i = prefix.length; i < key.length; i++) {
+            number = number * 10 + key[i] - '0';
+        }
+        return number;
     }
 
-    /** The same as field {@code first} and the one after it. */
-    void putWholeRange(ByteSink out, int first) {
-        out.bytesField(first, prefix);
-        out.bytesField(first + 1, prefixEnd());
-    }
-
-    byte[] prefix() {
-        return prefix.clone();
-    }
-
-    /** The least key behind all that have the prefix. */
-    byte[] prefixEnd() {
-        byte[] end = prefix.clone();
-        end[end.length - 1]++;
-        return end;
+    /** Returns a request for every key with the prefix. */
+    public Request.Range all() {
+        return Request.prefix(prefix);
     }
 }

@@ -1,5 +1,7 @@
 package io.metastore.bench.load;
 
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.LoadTarget;
 import io.metastore.bench.measure.Json;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -48,7 +50,7 @@ public final class LoadCommand {
                             names = "--compare",
                             defaultValue = "VERSION",
                             description = "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE})")
-                    TxnLoad.Target compare) {
+                    Loads.CompareTarget compare) {
         return run(options, loads -> loads.txn(compare, options.plan()));
     }
 
@@ -108,8 +110,8 @@ public final class LoadCommand {
         return run(
                 options,
                 loads -> keepAlive > 0
-                        ? loads.keepAlive(ttl, keepAlive, options.plan())
-                        : loads.lease(ttl, options.plan()));
+                        ? loads.leases().keepAlive(ttl, keepAlive, options.plan())
+                        : loads.leases().grantAndRevoke(ttl, options.plan()));
     }
 
     private int run(LoadOptions options, Function<Loads, LoadResult> load) {

@@ -1,7 +1,10 @@
 package io.metastore.bench.load;
 
+import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Window;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,15 +63,19 @@ public final class LoadOptions {
             throw new IllegalArgumentException("connections: " + connections);
         }
         return new LoadTarget(
-                new ClientEventLoop(), endpoints.stream().map(Endpoint::parse).toList(), connections, serverPids);
+                new ClientEventLoop(),
+                endpoints.stream().map(Endpoint::parse).toList(),
+                connections,
+                serverPids,
+                Access.PLAIN);
     }
 
     Loads loads(LoadTarget target) {
         return new Loads(target, new KeySpace(keyPrefix, keys), valueBytes);
     }
 
-    Loads.Plan plan() {
-        return new Loads.Plan(inFlight, seconds(warmupSeconds), window());
+    Window plan() {
+        return new Window(inFlight, seconds(warmupSeconds), window());
     }
 
     Duration window() {

@@ -1,287 +1,298 @@
 package io.metastore.bench.load;
 
-import io.metastore.bench.client.http1.PostConnection;
+import io.metastore.bench.client.EtcdClient;
+import io.metastore.bench.client.KeyValueView;
+import io.metastore.bench.client.Request;
+import io.metastore.bench.client.Response;
+import io.metastore.bench.client.ResponseCheck;
 import io.metastore.bench.client.http2.ClientEventLoop;
-import io.metastore.bench.client.http2.Http2Connection;
-import io.metastore.bench.measure.CpuSample;
-import java.nio.charset.StandardCharsets;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Driver;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
+import io.metastore.bench.driver.Window;
+import io.metastore.bench.driver.WorkerPool;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** Every load that can be driven against a server: the one class that the commands use. */
-public final class Loads {
-    /** How long and how hard. */
-    public record Plan(int inFlight, Duration warmup, Duration window) {
-        public Plan {
-            if (inFlight < 1 || inFlight > 1_000_000) {
-                throw new IllegalArgumentException("calls in flight: " + inFlight);
-            }
-        }
+/** Single-request loads over one key space. */
+public record Loads(Driver driver, KeySpace keys, Values values) {
+    /** The field that the transaction load compares. */
+    public enum CompareTarget {
+        VERSION,
+        MOD
     }
 
-    private static final long SEED = 42;
-
-    private final LoadTarget target;
-    private final KeySpace keys;
-    private final int valueBytes;
+    /** A typical client's flow-control window, so that a streaming server has to wait for its reader. */
+    private static final int STREAM_WINDOW_BYTES = 4 << 20;
 
     public Loads(LoadTarget target, KeySpace keys, int valueBytes) {
-        this.target = target;
-        this.keys = keys;
-        this.valueBytes = valueBytes;
+        this(new Driver(target), keys, new Values(valueBytes));
     }
 
-    public LoadResult put(Plan plan) {
-        return run("put", new PutLoad(keys, values(), SEED), plan);
+    /** Returns the same loads with an auth token on every call; empty means none. */
+    public Loads withToken(String token) {
+        return through(new Driver(target().with(target().access().withToken(token))));
     }
 
-    /**
-     * Puts as long as that holds, which is asked at such distances on the calling thread, and until those have ended that were
-     * under way then. Tells {@link LoadResult#LONGEST_SILENCE}.
-     */
-    public LoadResult putWhile(BooleanSupplier goesOn, Duration between, int inFlight) {
-        double[] silence = new double[1];
-        LoadResult result = run("put", new PutLoad(keys, values(), SEED), inFlight, Duration.ZERO, loop -> {
-            while (goesOn.getAsBoolean() && !loop.awaitEnd(between)) {
-                // Asked again.
-            }
-            loop.stop();
-            silence[0] = loop.longestSilenceNanos() / 1e6;
-        });
-        return result.with(Map.of(LoadResult.LONGEST_SILENCE, silence[0]));
+    public Loads withLoop(ClientEventLoop other) {
+        return through(new Driver(target().withLoop(other)));
     }
 
-    /** Puts over the JSON gateway, on as many connections of HTTP/1.1 as calls are in flight. */
-    public LoadResult gatewayPut(Plan plan) {
-        List<PostConnection> connections = target.post(GatewayPuts.PATH, plan.inFlight());
-        try {
-            GatewayPuts puts = new GatewayPuts(keys, values(), SEED);
-            return measure(
-                    "gateway-put",
-                    new ClosedLoop(target.client(), plan.inFlight(), loop -> puts.begin(loop, connections)),
-                    plan.warmup(),
-                    loop -> loop.awaitWindow(plan.window(), loop::windowIsEmpty));
-        } finally {
-            target.client().run(() -> connections.forEach(PostConnection::close));
+    public Loads through(Driver other) {
+        return new Loads(other, keys, values);
+    }
+
+    public LeaseLoads leases() {
+        return new LeaseLoads(driver);
+    }
+
+    public LoadResult put(Window window) {
+        return measure("put", window, this::randomPut);
+    }
+
+    /** Puts while the condition holds, and reports {@link LoadResult#LONGEST_SILENCE}. */
+    public LoadResult putWhile(BooleanSupplier condition, Duration pollInterval, int inFlight) {
+        Plan plan = new Plan(inFlight, 0, Duration.ofHours(1), 0);
+        List<Script> scripts = Collections.nCopies(inFlight, (number, startNanos) -> randomPut());
+        Phase phase = driver.withClient(client -> new WorkerPool(target(), client, plan)
+                .whileTrue(condition, pollInterval)
+                .run("put", scripts));
+        return phase.toResult(target().memory())
+                .with(Map.of(LoadResult.LONGEST_SILENCE, phase.recorder().longestGapNanos() / 1e6));
+    }
+
+    public LoadResult gatewayPut(Window window) {
+        try (EtcdClient gateway = target().connectGateway()) {
+            return through(new Driver(target(), gateway)).measure("gateway-put", window, this::randomPut);
         }
     }
 
-    public LoadResult get(Plan plan) {
-        return run("get", new GetLoad(keys, valueBytes, false, SEED), plan);
+    public LoadResult get(Window window) {
+        return gets("get", Request.RangeOption.NONE, window);
     }
 
-    public LoadResult serializableGet(Plan plan) {
-        return run("serializable-get", new GetLoad(keys, valueBytes, true, SEED), plan);
+    public LoadResult serializableGet(Window window) {
+        return gets("serializable-get", Request.RangeOption.SERIALIZABLE, window);
     }
 
-    public LoadResult txn(TxnLoad.Target compare, Plan plan) {
-        return run("txn", new TxnLoad(keys, values(), compare, SEED), plan);
-    }
-
-    public LoadResult range(int pageKeys, Plan plan) {
-        return run("range", new RangeLoad(keys, valueBytes, pageKeys, SEED), plan);
-    }
-
-    public LoadResult count(int pageKeys, Plan plan) {
-        return run("count", new CountLoad(keys, pageKeys), plan);
-    }
-
-    public LoadResult lease(long ttlSeconds, Plan plan) {
-        return run("lease", new LeaseLoad(ttlSeconds), plan);
-    }
-
-    /** Grants that many leases, which stay. */
-    public LoadResult grant(long ttlSeconds, int leases, Duration limit) {
-        return runToEnd("lease-grant", new LeaseGrants(ttlSeconds, leases), 64, limit);
-    }
-
-    /** Grants that many leases, which end in the second after that moment of {@link System#nanoTime}. */
-    public LoadResult grantDueAt(long nanoTime, int leases, Duration limit) {
-        return runToEnd("lease-grant", LeaseGrants.dueAt(nanoTime, leases), 64, limit);
-    }
-
-    /** How many leases the server says there are. */
-    public long leases(Duration limit) {
-        SingleCall list = new SingleCall("/etcdserverpb.Lease/LeaseLeases", out -> {});
-        required(runToEnd("lease-list", list, 1, limit));
-        ProtoCursor reply = list.reply();
-        long leases = 0;
-        while (reply.next(2)) {
-            leases++;
-        }
-        return leases;
-    }
-
-    /** Grants the leases first, which is not measured. */
-    public LoadResult keepAlive(long ttlSeconds, int leases, Plan plan) {
-        LeaseGrants grants = new LeaseGrants(ttlSeconds, leases);
-        LoadResult granted = runToEnd("lease-grant", grants, 64, Duration.ofMinutes(5));
-        if (granted.errors() > 0) {
-            return granted;
-        }
-        return run("keep-alive", new KeepAliveLoad(grants.ids()), plan);
-    }
-
-    public LoadResult stream(Duration duration) {
-        return new StreamLoad(target, keys).run("stream", duration);
-    }
-
-    public LoadResult watch(WatchPlan watch, Plan plan) {
-        return new WatchLoad(target, watch).run("watch", plan.inFlight(), plan.warmup(), plan.window());
-    }
-
-    /** Puts every key once, several to a transaction. */
-    public LoadResult fill(int putsPerTxn, int inFlight, Duration limit) {
-        return runToEnd("fill", new FillLoad(keys, values(), putsPerTxn), inFlight, limit);
-    }
-
-    /** Deletes all that begins with the prefix of the keys, at most {@code pageKeys} with one call. Ends at the first error. */
-    public LoadResult deletePrefix(int pageKeys, Duration limit) {
-        return runToEnd("delete", new DeleteLoad(keys.prefix(), keys.prefixEnd(), pageKeys), 1, limit);
-    }
-
-    /** Compacts to the current revision and waits until that is done. */
-    public LoadResult compact(Duration limit) {
-        return runToEnd("compact", new CompactLoad(), 1, limit);
-    }
-
-    /**
-     * Leaves the store without history, whether or not it has any.
-     *
-     * @throws IllegalStateException if the compaction fails for another reason than that it was made before
-     */
-    public void ensureCompacted(Duration limit) {
-        LoadResult result = compact(limit);
-        if (result.errorTexts().keySet().stream().anyMatch(text -> !text.contains(CompactLoad.NOTHING_NEW))) {
-            throw new IllegalStateException("compact failed: " + result.errorTexts());
-        }
-    }
-
-    /** Takes a snapshot of the whole store, and throws it away. One shorter than the keys' values is an error. */
-    public LoadResult snapshot(Duration limit) {
-        long leastBytes = (long) keys.count() * valueBytes;
-        return runToEnd(
-                "snapshot", SingleCall.discardingReply("/etcdserverpb.Maintenance/Snapshot", leastBytes), 1, limit);
-    }
-
-    public LoadResult defragment(Duration limit) {
-        return runToEnd("defragment", SingleCall.discardingReply("/etcdserverpb.Maintenance/Defragment", 0), 1, limit);
-    }
-
-    /** Whether the server leads its cluster, as far as it knows. */
-    public boolean leads(Duration limit) {
-        SingleCall status = new SingleCall("/etcdserverpb.Maintenance/Status", out -> {});
-        if (runToEnd("status", status, 1, limit).errors() > 0) {
-            return false;
-        }
-        ProtoCursor reply = status.reply();
-        long member = reply.next(1) ? new ProtoCursor().into(reply).find(2) : 0;
-        long leader = reply.find(4);
-        return leader != 0 && leader == member;
-    }
-
-    /**
-     * Adds a voter to the server's cluster, which has yet to start.
-     *
-     * @return its id
-     */
-    public long addMember(String peerUrl, Duration limit) {
-        SingleCall add = new SingleCall(
-                "/etcdserverpb.Cluster/MemberAdd", out -> out.bytesField(1, peerUrl.getBytes(StandardCharsets.UTF_8)));
-        required(runToEnd("member-add", add, 1, limit));
-        ProtoCursor reply = add.reply();
-        if (!reply.next(2)) {
-            throw new IllegalStateException("member-add failed: no member in the reply");
-        }
-        return new ProtoCursor().into(reply).find(1);
-    }
-
-    public void removeMember(long id, Duration limit) {
-        SingleCall remove = new SingleCall("/etcdserverpb.Cluster/MemberRemove", out -> out.varintField(1, id));
-        required(runToEnd("member-remove", remove, 1, limit));
-    }
-
-    /** The same loads by who shows that token with each call; empty: none. */
-    public Loads with(String token) {
-        return new Loads(target.with(target.access().withToken(token)), keys, valueBytes);
-    }
-
-    /** The same loads on the event loop of another client. */
-    public Loads over(ClientEventLoop other) {
-        return new Loads(target.over(other), keys, valueBytes);
-    }
-
-    /** Enables auth on a server without users, for a user who may read and write the keys of these loads. */
-    public AuthTokens enableAuth(Duration limit) {
-        return new AuthSetup(call -> {
-                    required(runToEnd(call.path(), call, 1, limit));
-                    return call;
-                })
-                .run(keys);
-    }
-
-    private static void required(LoadResult result) {
-        if (result.errors() > 0) {
-            throw new IllegalStateException(result.name() + " failed: " + result.errorTexts());
-        }
-    }
-
-    private Values values() {
-        return new Values(valueBytes, SEED);
-    }
-
-    private LoadResult run(String name, Workload workload, Plan plan) {
-        return run(
+    private LoadResult gets(String name, Request.RangeOption option, Window window) {
+        ResponseCheck check = holds(1);
+        return measure(
                 name,
-                workload,
-                plan.inFlight(),
-                plan.warmup(),
-                loop -> loop.awaitWindow(plan.window(), loop::windowIsEmpty));
+                window,
+                () -> Call.of(Request.get(keys.key(random(keys.count()))).with(option), check));
     }
 
-    private LoadResult run(
-            String name, Workload workload, int inFlight, Duration warmup, Consumer<ClosedLoop> awaitWindow) {
-        List<Http2Connection> connections = target.connect();
-        try {
-            return measure(name, new ClosedLoop(target.client(), connections, workload, inFlight), warmup, awaitWindow);
-        } finally {
-            target.client().close(connections);
+    /** Runs transactions with one compare and one put. */
+    public LoadResult txn(CompareTarget compare, Window window) {
+        if (compare == CompareTarget.VERSION) {
+            return measure("txn", window, this::putIfPresent);
+        }
+        long[] modRevisions = new long[keys.count()];
+        return measure("txn", window, () -> putIfUnchanged(modRevisions));
+    }
+
+    private Call putIfPresent() {
+        byte[] key = keys.key(random(keys.count()));
+        Request.Compare present = new Request.Compare(key, new byte[0], Request.Condition.VERSION_GREATER, 0);
+        return Call.of(
+                new Request.Txn(List.of(present), List.of(Request.put(key, values.random())), List.of()),
+                response -> response.succeeded ? null : "the compare failed: the key space is not filled");
+    }
+
+    /** A failed compare counts as an operation, and returns the revision for the next attempt. */
+    private Call putIfUnchanged(long[] modRevisions) {
+        int key = random(keys.count());
+        return Call.of(
+                Request.putIf(keys.key(key), values.random(), Request.Condition.MOD_EQUALS, modRevisions[key]),
+                response -> {
+                    modRevisions[key] = response.succeeded ? response.revision : response.modRevision;
+                    return null;
+                });
+    }
+
+    /** Reads pages from random keys. Each range ends with its page, so that its count costs no more than the page. */
+    public LoadResult range(int pageKeys, Window window) {
+        if (pageKeys < 1 || pageKeys > keys.count()) {
+            throw new IllegalArgumentException("a page must have 1 to " + keys.count() + " keys, not " + pageKeys);
+        }
+        ResponseCheck check = holds(pageKeys);
+        return measure("range", window, () -> {
+            int first = random(keys.count() - pageKeys + 1);
+            return Call.of(
+                    Request.range(keys.key(first), keys.key(first + pageKeys)).withLimit(pageKeys), check);
+        });
+    }
+
+    /** Reads the first page of the key space with the count of all its keys. */
+    public LoadResult count(int pageKeys, Window window) {
+        Call call = Call.of(
+                keys.all().withLimit(pageKeys),
+                response -> response.count == keys.count()
+                        ? null
+                        : "counted " + response.count + " keys, not " + keys.count());
+        return measure("count", window, () -> call);
+    }
+
+    /** Streams the key space at least once and samples the server's memory meanwhile. An operation is a key. */
+    public LoadResult stream(Duration duration) {
+        Call call = Call.of(
+                new Request.RangeStream(keys.all().key(), keys.all().end()),
+                response -> response.keyValues == keys.count()
+                        ? null
+                        : response.keyValues + " keys streamed, not " + keys.count());
+        long before = target().memory().residentBytes();
+        LongSummaryStatistics resident = new LongSummaryStatistics();
+        resident.accept(before);
+        BooleanSupplier sample = () -> {
+            resident.accept(target().memory().residentBytes());
+            return true;
+        };
+        try (EtcdClient client = target().withConnections(1).connect(STREAM_WINDOW_BYTES)) {
+            long end = System.nanoTime() + duration.toNanos();
+            Phase phase = new WorkerPool(target(), client, Plan.untilDone(1, duration.plusMinutes(5)))
+                    .whileTrue(sample, Duration.ofMillis(50))
+                    .run("stream", List.of((number, startNanos) -> number == 0 || startNanos - end < 0 ? call : null));
+            LoadResult result = phase.toResult(target().memory());
+            Map<String, Object> details = new LinkedHashMap<>();
+            details.put("streams", result.operations());
+            details.put("messages", phase.recorder().messages());
+            details.put("rss_before_bytes", before);
+            details.put("rss_most_bytes", resident.getMax());
+            return result.withOperations(result.operations() * keys.count()).with(details);
         }
     }
 
-    private LoadResult measure(String name, ClosedLoop loop, Duration warmup, Consumer<ClosedLoop> awaitWindow) {
-        loop.start();
-        loop.awaitEnd(warmup);
-        CpuSample before = target.sample();
-        loop.cut();
-        awaitWindow.accept(loop);
-        CpuSample.Use cpu = before.until(target.sample());
-        Window window = loop.cut();
-        if (!loop.stop()) {
-            window.error("calls without an answer");
-        }
-        return LoadResult.of(name, window, cpu, target.memory());
+    public LoadResult watch(WatchPlan watch, Window window) {
+        return WatchLoad.run(target(), watch, window);
     }
 
-    private LoadResult runToEnd(String name, Workload workload, int inFlight, Duration limit) {
-        List<Http2Connection> connections = target.connect();
-        try {
-            CpuSample before = target.sample();
-            ClosedLoop loop = new ClosedLoop(target.client(), connections, workload, inFlight);
-            loop.start();
-            boolean ended = loop.awaitEnd(limit);
-            CpuSample.Use cpu = before.until(target.sample());
-            Window window = loop.cut();
-            if (!ended) {
-                window.error("not done within " + limit.toSeconds() + " s");
-                loop.stop();
+    /** Puts every key once, with the {@linkplain Values#of value} for version 1. An operation is a key. */
+    public LoadResult fill(int putsPerTxn, int inFlight, Duration timeout) {
+        return write(keys.count(), putsPerTxn, inFlight, timeout, key -> Request.put(keys.key(key), values.of(key, 1)));
+    }
+
+    /** Sends numbered writes in transactions. With one call in flight they are applied in order. */
+    public LoadResult write(int writes, int perTxn, int inFlight, Duration timeout, IntFunction<Request> write) {
+        if (perTxn < 1) {
+            throw new IllegalArgumentException("a transaction needs at least one put, not " + perTxn);
+        }
+        AtomicLong next = new AtomicLong();
+        AtomicLong written = new AtomicLong();
+        LoadResult result = driver.runToEnd("fill", inFlight, timeout, (number, startNanos) -> {
+            long first = next.getAndAdd(perTxn);
+            if (first >= writes) {
+                return null;
             }
-            return LoadResult.of(name, window, cpu, target.memory());
-        } finally {
-            target.client().close(connections);
+            List<Request> batch = IntStream.range((int) first, (int) Math.min(first + perTxn, writes))
+                    .mapToObj(write)
+                    .toList();
+            return new Call(perTxn == 1 ? batch.get(0) : Request.batch(batch), ResponseCheck.NONE, response -> {
+                written.addAndGet(batch.size());
+                return null;
+            });
+        });
+        return result.withOperations(written.get());
+    }
+
+    /** Deletes the prefix a page at a time, because deleting millions of keys in one request would time out. */
+    public LoadResult deletePrefix(int pageKeys, Duration timeout) {
+        return driver.runOnce(
+                "delete", timeout, deletePage(keys.all().withLimit(pageKeys).with(Request.RangeOption.KEYS_ONLY)));
+    }
+
+    private static Call deletePage(Request.Range page) {
+        var listing = new ResponseCheck() {
+            byte[] end = page.key();
+
+            @Override
+            public void onKeyValue(KeyValueView kv) {
+                end = Request.successor(kv.key());
+            }
+
+            @Override
+            public @Nullable String problem(Response response) {
+                return null;
+            }
+        };
+        return new Call(
+                page,
+                listing,
+                response -> response.keyValues == 0
+                        ? null
+                        : Call.of(new Request.Delete(page.key(), listing.end))
+                                .then(deletePage(page.from(listing.end))));
+    }
+
+    /** Compacts physically to the current revision. */
+    public LoadResult compact(Duration timeout) {
+        return driver.runOnce(
+                "compact",
+                timeout,
+                new Call(
+                        Request.get(new byte[] {'x'}),
+                        ResponseCheck.ANY,
+                        response ->
+                                response.revision > 1 ? Call.of(new Request.Compact(response.revision, true)) : null));
+    }
+
+    /** Like {@link #compact}, but accepts a store that is already compacted and throws on any other error. */
+    public void ensureCompacted(Duration timeout) {
+        LoadResult result = compact(timeout);
+        if (!result.errorTexts().keySet().stream()
+                .allMatch(text -> text.contains("required revision has been compacted"))) {
+            result.orThrow();
         }
+    }
+
+    /** Downloads a snapshot and discards it. It must be at least as large as the values. */
+    public LoadResult snapshot(Duration timeout) {
+        return driver.runOnce("snapshot", timeout, maintenance("Snapshot", (long) keys.count() * values.valueBytes()));
+    }
+
+    public LoadResult defragment(Duration timeout) {
+        return driver.runOnce("defragment", timeout, maintenance("Defragment", 0));
+    }
+
+    private static Call maintenance(String method, long minBytes) {
+        return Call.of(
+                new Request.Raw("/etcdserverpb.Maintenance/" + method, new byte[0]), ResponseCheck.minBytes(minBytes));
+    }
+
+    /** Measures a window in which all workers take their operations from one source. */
+    public LoadResult measure(String name, Window window, Supplier<Call> operations) {
+        return driver.measure(name, window, worker -> (number, startNanos) -> operations.get());
+    }
+
+    private Call randomPut() {
+        return Call.of(Request.put(keys.key(random(keys.count())), values.random()));
+    }
+
+    /** Other clients may have written the values, so only their size is known. */
+    private ResponseCheck holds(long keyValues) {
+        return ResponseCheck.minBytes(keyValues * (keys.keyBytes() + values.valueBytes()));
+    }
+
+    private static int random(int bound) {
+        return ThreadLocalRandom.current().nextInt(bound);
+    }
+
+    private LoadTarget target() {
+        return driver.target();
     }
 }

@@ -1,4 +1,4 @@
-/** Closed-loop loads against any etcd v3 endpoint: one event loop, a fixed number of calls in flight. */
+/** Scripts that repeat one kind of request, and the {@code load} command. */
 @NullMarked
 package io.metastore.bench.load;
 

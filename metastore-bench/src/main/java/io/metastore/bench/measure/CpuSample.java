@@ -17,7 +17,12 @@ public record CpuSample(
      * server that have one name but for a number count together.
      */
     public record Use(
-            long nanos, long serverNanos, long clientNanos, double foreignShare, Map<String, Long> serverThreads) {}
+            long nanos, long serverNanos, long clientNanos, double foreignShare, Map<String, Long> serverThreads) {
+        /** Replaces the elapsed time with one that excludes the sampling itself. */
+        public Use withNanos(long elapsed) {
+            return new Use(elapsed, serverNanos, clientNanos, foreignShare, serverThreads);
+        }
+    }
 
     /** Without processes: the server is not on this machine, or nobody said where. */
     public static CpuSample take(List<Long> serverPids) {

@@ -32,7 +32,7 @@ public final class ProcessUsage {
     }
 
     /** As {@link #cpuNanos}, of the threads that there are now, by their names without numbers at the end. */
-    static Map<String, Long> threadNanos(long pid) {
+    public static Map<String, Long> threadNanos(long pid) {
         Map<String, Long> threads = new HashMap<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
             for (Path task : tasks) {
@@ -47,6 +47,11 @@ public final class ProcessUsage {
             throw new IllegalStateException("cannot read the threads of process " + pid + ": is it gone?", e);
         }
         return threads;
+    }
+
+    /** Sums the time of HotSpot's JIT compiler threads; 0 for a process that is not a JVM. */
+    public static long compilerNanos(Map<String, Long> threads) {
+        return threads.getOrDefault("C1 CompilerThre", 0L) + threads.getOrDefault("C2 CompilerThre", 0L);
     }
 
     public static Memory memory(long pid) {

@@ -1,4 +1,4 @@
-/** What the machine and its processes did between two moments, read from {@code /proc}. */
+/** Samples CPU, memory and disk usage from {@code /proc}, and summarizes and formats measurements. */
 @NullMarked
 package io.metastore.bench.measure;
 

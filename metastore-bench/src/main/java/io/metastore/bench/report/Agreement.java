@@ -1,5 +1,7 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.report.Comparisons.Comparison;
 import java.util.ArrayList;
 import java.util.Comparator;

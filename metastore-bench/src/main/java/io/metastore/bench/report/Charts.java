@@ -1,5 +1,7 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.scenario.Profile;
 import java.awt.BasicStroke;
 import java.awt.Color;
 import java.io.IOException;

@@ -1,5 +1,8 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.scenario.Profile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,8 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.cluster.Spread;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.workload.Published;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -17,13 +18,13 @@ record Headline(
         String row, String label, Figure figure, double memory, double rocks, String remark, boolean moreIsBetter) {
 
     static final List<Headline> ALL = List.of(
-            rate("w1", "Large-scale load, PUT+GET pairs/s", 1_014.59, 372.68, ""),
-            rate("w1-jetcd", "The same through jetcd, pairs/s", 1_014.59, 372.68, ""),
-            rate("w2", "Sustained load, PUT/s", 453, 173, ""),
-            rate("w3-exact", "Mixed workload, exact, op/s", 6_476, 4_921, ""),
-            rate("w3-capped", "Mixed workload, capped, op/s", 6_476, 4_921, ""),
-            rate("w4-100", "100 watchers, events/s", 0, 0, "none: did not end in 20 minutes"),
-            rate("w5", "Transactions, txn/s", 0, 0, "none; its gate was 150"),
+            rate("w1", "Large-scale load, PUT+GET pairs/s", Published.W1),
+            rate("w1-jetcd", "The same through jetcd, pairs/s", Published.W1),
+            rate("w2", "Sustained load, PUT/s", Published.W2),
+            rate("w3-exact", "Mixed workload, exact, op/s", Published.W3),
+            rate("w3-capped", "Mixed workload, capped, op/s", Published.W3),
+            rate("w4-100", "100 watchers, events/s", "none: did not end in 20 minutes"),
+            rate("w5", "Transactions, txn/s", "none; its gate was 150"),
             new Headline(
                     "w6",
                     "Compaction of the overwrites, ms",
@@ -41,8 +42,12 @@ record Headline(
                     "",
                     false));
 
-    private static Headline rate(String row, String label, double memory, double rocks, String remark) {
-        return new Headline(row, label, Figure.PER_SECOND, memory, rocks, remark, true);
+    private static Headline rate(String row, String label, Published published) {
+        return new Headline(row, label, Figure.PER_SECOND, published.memoryRate(), published.rocksRate(), "", true);
+    }
+
+    private static Headline rate(String row, String label, String remark) {
+        return new Headline(row, label, Figure.PER_SECOND, 0, 0, remark, true);
     }
 
     String published() {

@@ -1,5 +1,7 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.scenario.Profile;
+
 /** The whole report as markdown: the headings of the report that MetaStore in Go published, with nothing left open. */
 final class MarkdownReport {
     private MarkdownReport() {}

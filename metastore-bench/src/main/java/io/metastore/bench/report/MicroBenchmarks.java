@@ -1,6 +1,7 @@
 package io.metastore.bench.report;
 
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,8 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.cluster.Spread;
 import io.metastore.bench.measure.Json;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Profile;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

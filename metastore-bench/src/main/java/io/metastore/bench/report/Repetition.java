@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.scenario.WorkloadScenario;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ final class Repetition {
     private Repetition() {}
 
     /** Empty if each is steady, has failed, has no ratios that could scatter, or has had its most rounds. */
-    static Optional<ReportScenario> next(List<ReportScenario> rows, Recording recording) {
+    static Optional<WorkloadScenario> next(List<WorkloadScenario> rows, Recording recording) {
         return rows.stream()
                 .filter(row -> !recording.hasFailed(row.id()))
                 .filter(row -> recording.runs(row.id(), Recording.OURS).size() + row.rounds() <= MOST_ROUNDS)
@@ -31,7 +32,7 @@ final class Repetition {
     }
 
     /** The standard error of the median ratio of the rates, as a share of it; 0 with fewer than two ratios. */
-    private static double uncertainty(ReportScenario row, Recording recording) {
+    private static double uncertainty(WorkloadScenario row, Recording recording) {
         List<Double> ratios = recording.ratios(row.id(), Figure.PER_SECOND);
         int rounds = ratios.size();
         if (rounds < 2) {

@@ -5,6 +5,10 @@ import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.LaunchOptions;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.runner.ServerUnderTest;
+import io.metastore.bench.scenario.Profile;
+import io.metastore.bench.scenario.ReportScenarios;
+import io.metastore.bench.scenario.WorkloadScenario;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -88,7 +92,8 @@ public final class ReportCommand implements Callable<Integer> {
             Recording recording = Recording.begin(profile, names(programs), environment);
             recording.put(Recording.REPEAT_SECONDS, options.repeatTime().toSeconds());
             if (options.endpoint != null) {
-                servers.add(ServerUnderTest.running(Endpoint.parse(options.endpoint), options.serverPid));
+                servers.add(
+                        ServerUnderTest.running(Recording.OURS, Endpoint.parse(options.endpoint), options.serverPid));
                 recording.skip(RestartRuns.ID, "the server was running before");
             } else if (options.chosen(RestartRuns.ID)) {
                 RestartRuns.run(launcher, profile.rounds(), recording);
@@ -114,8 +119,8 @@ public final class ReportCommand implements Callable<Integer> {
         ReportRows measurement = new ReportRows(servers, profile, options::chosen, launcher.dir());
         measurement.warmUp(1);
         servers.forEach(one -> recording.putResources(one.name(), "before", one.resources()));
-        measurement.run(ReportScenario.of(profile), options.repeatTime(), recording);
-        measurement.run(ReportScenario.ofValueSizes(profile), options.repeatTime(), recording);
+        measurement.run(ReportScenarios.of(profile), options.repeatTime(), recording);
+        measurement.run(ReportScenarios.ofValueSizes(profile), options.repeatTime(), recording);
         servers.forEach(one -> recording.putResources(one.name(), "after", one.resources()));
         measurement.cleanUp();
     }
@@ -123,10 +128,10 @@ public final class ReportCommand implements Callable<Integer> {
     /** Clusters of three, all members on this machine. */
     private void measureThree(
             List<ServerProgram> programs, Profile profile, ServerLauncher launcher, Recording recording) {
-        List<ReportScenario> rows = ReportScenario.ofThree(profile);
+        List<WorkloadScenario> rows = ReportScenarios.ofThree(profile);
         if (programs.isEmpty()) {
             rows.forEach(row -> recording.skip(row.id(), "the server was running before"));
-        } else if (rows.stream().map(ReportScenario::id).noneMatch(options::chosen)) {
+        } else if (rows.stream().map(WorkloadScenario::id).noneMatch(options::chosen)) {
             rows.forEach(row -> recording.skip(row.id(), "not chosen for this run"));
         } else {
             List<ServerUnderTest> leaders = programs.stream()

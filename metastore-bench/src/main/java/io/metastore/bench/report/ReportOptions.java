@@ -1,6 +1,7 @@
 package io.metastore.bench.report;
 
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.scenario.Profile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

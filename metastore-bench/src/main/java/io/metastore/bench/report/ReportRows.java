@@ -1,64 +1,73 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.cluster.GcLog;
 import io.metastore.bench.cluster.ServerLauncher;
-import io.metastore.bench.load.Pause;
-import io.metastore.bench.workload.WorkloadRun;
+import io.metastore.bench.driver.Driver;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Pause;
+import io.metastore.bench.runner.PairedRunner;
+import io.metastore.bench.runner.ServerUnderTest;
+import io.metastore.bench.scenario.Profile;
+import io.metastore.bench.scenario.WorkloadScenario;
+import io.metastore.bench.workload.WorkloadResult;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Measures the rows: of each row one run on the first server, one on the next, and again. Only who runs is awake. */
+/** Runs the report's scenarios with a {@link PairedRunner} and records their results. */
 final class ReportRows {
-    private static final int SETTLE_MILLIS = 200;
-    /** Of every other row a timeline is not shown, and would be most of the recording. */
+    private static final Duration SETTLE = Duration.ofMillis(200);
+
+    /** The only row whose timeline is shown. The others' would make up most of the recording. */
     private static final String WITH_TIMELINE = "w2";
 
-    /** Many clients and one: a JVM compiles what it meets. */
+    /** Covers many clients and a single one, because the JIT compiles only the paths that it sees. */
     private static final List<String> WARM_UP = List.of(
             "W3 --mode=ratio --workers=30",
             "W1 --workers=50",
             "single --operation=lease --workers=8",
             "single --operation=txn");
 
-    private final List<ServerUnderTest> servers;
+    private final PairedRunner runner;
     private final Profile profile;
     private final Predicate<String> chosen;
     private final Path dir;
-    private int runs;
 
     ReportRows(List<ServerUnderTest> servers, Profile profile, Predicate<String> chosen, Path dir) {
-        this.servers = List.copyOf(servers);
+        this.runner = new PairedRunner(servers, true);
         this.profile = profile;
         this.chosen = chosen;
         this.dir = dir;
     }
 
-    /** Comes before the rows, and takes as many times as long as members share the machine; leaves all asleep. */
+    /** Runs the warm-up once for each member, because the members share the machine. */
     void warmUp(int members) {
-        servers.forEach(ServerUnderTest::freeze);
-        for (ServerUnderTest server : servers) {
-            for (int i = 0; i < members; i++) {
-                awake(server, this::warmUp);
-            }
+        List<String> workloads = new ArrayList<>();
+        WARM_UP.forEach(kind -> workloads.add(kind + " --seconds=" + profile.warmupSeconds() / WARM_UP.size()));
+        workloads.add("W4 --watchers=100 --shared-prefix --ops=" + profile.share(1_000));
+        for (int i = 0; i < members; i++) {
+            runner.run(
+                    i,
+                    SETTLE,
+                    server -> workloads.forEach(arguments -> workload(server, WorkloadScenario.of(arguments))));
         }
     }
 
     /**
-     * Measures each row, and then those again that scatter most. A row's rounds so come to lie minutes apart, and no one spell of
-     * the machine decides it.
+     * Measures every row and then repeats those with the highest variance. A row's rounds thus lie minutes apart, so that
+     * one slow period of the machine does not decide it.
      *
-     * @param repeatTime for each row; all share the sum, and a row that is begun is ended
+     * @param repeatTime each row's contribution to a shared time budget; a repetition that has started always completes
      */
-    void run(List<ReportScenario> rows, Duration repeatTime, Recording recording) {
-        List<ReportScenario> measured = new ArrayList<>();
-        for (ReportScenario row : rows) {
+    void run(List<WorkloadScenario> rows, Duration repeatTime, Recording recording) {
+        List<WorkloadScenario> measured = new ArrayList<>();
+        for (WorkloadScenario row : rows) {
             if (chosen.test(row.id())) {
                 measure(row, recording);
                 measured.add(row);
@@ -67,83 +76,58 @@ final class ReportRows {
             }
         }
         long endNanos = System.nanoTime() + repeatTime.toNanos() * measured.size();
-        Optional<ReportScenario> next = Repetition.next(measured, recording);
+        Optional<WorkloadScenario> next = Repetition.next(measured, recording);
         while (next.isPresent() && System.nanoTime() < endNanos) {
             measure(next.get(), recording);
             next = Repetition.next(measured, recording);
         }
     }
 
-    /** Comes after the rows: a server that ran before goes on, and is not to keep gigabytes of them. */
+    /** Deletes the report's keys, so that a server that was already running does not keep gigabytes of them. */
     void cleanUp() {
-        for (ServerUnderTest server : servers) {
+        runner.run(0, SETTLE, server -> {
             try {
-                awake(server, ReportKeys::erase);
+                erase(server);
             } catch (IllegalStateException e) {
-                ServerLauncher.progress("%s keeps keys of the report: %s".formatted(server.name(), e.getMessage()));
-            }
-        }
-    }
-
-    private void warmUp(ServerUnderTest server) {
-        for (String kind : WARM_UP) {
-            workload(server, "%s --seconds=%s".formatted(kind, profile.warmupSeconds() / WARM_UP.size()), List.of());
-        }
-        workload(server, "W4 --watchers=100 --shared-prefix --ops=" + profile.share(1_000), List.of());
-    }
-
-    private void measure(ReportScenario row, Recording recording) {
-        recording.command(row.id(), "workload " + row.arguments());
-        for (ServerUnderTest server : servers) {
-            attempt(row, server, recording, awake -> {
-                ReportKeys.erase(awake);
-                Pause.millis(SETTLE_MILLIS);
-            });
-        }
-        if (row.wantsWarmUp()) {
-            for (ServerUnderTest server : servers) {
-                attempt(row, server, recording, awake -> workload(awake, row.arguments(), List.of()));
-            }
-        }
-        int before = recording.runs(row.id(), Recording.OURS).size();
-        for (int round = before; round < before + row.rounds(); round++) {
-            for (ServerUnderTest server : inTurn(round)) {
-                attempt(
-                        row,
-                        server,
-                        recording,
-                        awake -> recording.addRun(row.id(), awake.name(), observed(awake, row)));
-            }
-        }
-        ServerLauncher.progress(recording.line(row.id()));
-    }
-
-    /** A failure ends this row on this server, so that no rounds are paired that did not follow each other. */
-    private static void attempt(ReportScenario row, ServerUnderTest server, Recording recording, Turn turn) {
-        if (recording.failure(row.id(), server.name()).isPresent()) {
-            return;
-        }
-        awake(server, awake -> {
-            try {
-                turn.take(awake);
-            } catch (IllegalStateException e) {
-                recording.fail(row.id(), awake.name(), String.valueOf(e.getMessage()));
+                ServerLauncher.progress(
+                        "could not delete the report's keys on " + server.name() + ": " + e.getMessage());
             }
         });
     }
 
-    /** Who comes first takes turns, so that a machine that gets slower, or faster, does so for both. */
-    private List<ServerUnderTest> inTurn(int round) {
-        List<ServerUnderTest> turn = new ArrayList<>(servers);
-        if (round % 2 == 1) {
-            Collections.reverse(turn);
+    private void measure(WorkloadScenario row, Recording recording) {
+        recording.command(row.id(), "workload " + row.arguments());
+        attempt(0, row, recording, server -> {
+            erase(server);
+            Pause.millis(SETTLE.toMillis());
+        });
+        if (row.wantsWarmUp()) {
+            attempt(0, row, recording, server -> workload(server, row));
         }
-        return turn;
+        int before = recording.runs(row.id(), Recording.OURS).size();
+        for (int round = before; round < before + row.rounds(); round++) {
+            attempt(round, row, recording, server -> recording.addRun(row.id(), server.name(), observed(server, row)));
+        }
+        ServerLauncher.progress(recording.line(row.id()));
     }
 
-    private Map<String, Object> observed(ServerUnderTest server, ReportScenario row) {
+    /** A failure stops the row on that server, so that only adjacent runs are ever paired. */
+    private void attempt(int round, WorkloadScenario row, Recording recording, Consumer<ServerUnderTest> action) {
+        runner.run(round, SETTLE, server -> {
+            try {
+                if (recording.failure(row.id(), server.name()).isEmpty()) {
+                    action.accept(server);
+                }
+            } catch (IllegalStateException e) {
+                recording.fail(row.id(), server.name(), String.valueOf(e.getMessage()));
+            }
+        });
+    }
+
+    private Map<String, Object> observed(ServerUnderTest server, WorkloadScenario row) {
         Optional<GcLog> gcBefore = server.gcLog();
-        Map<String, Object> run = workload(server, row.arguments(), List.of("--disk=" + dir, "--disk-flushes=0"));
+        Map<String, Object> run =
+                workload(server, row, "--disk=" + dir, "--disk-flushes=0").toMap();
         Optional<GcLog> gcAfter = server.gcLog();
         if (gcBefore.isPresent() && gcAfter.isPresent()) {
             GcLog pauses = gcAfter.get().since(gcBefore.get());
@@ -158,37 +142,13 @@ final class ReportRows {
         return run;
     }
 
-    /** The workload's numbers; on keys that no other run has, if the row does not name its own. */
-    private Map<String, Object> workload(ServerUnderTest server, String arguments, List<String> more) {
-        List<String> all = new ArrayList<>(List.of(arguments.split(" ", -1)));
-        if (!arguments.contains(ReportKeys.OPTION)) {
-            all.add(ReportKeys.OPTION + runs++);
+    private static void erase(ServerUnderTest server) {
+        try (LoadTarget target = LoadTarget.of(new ClientEventLoop(), server.endpoint(), 1, server.pid())) {
+            WorkloadScenario.erase(new Driver(target));
         }
-        all.addAll(List.of("--limit-seconds=120", "--endpoint=" + server.endpoint(), "--server-pid=" + server.pid()));
-        all.addAll(more);
-        WorkloadRun run = WorkloadRun.of(all);
-        if (run.exitCode() != 0) {
-            throw new IllegalStateException("it failed: " + lastLine(run.text()));
-        }
-        return new LinkedHashMap<>(run.numbers());
     }
 
-    private static String lastLine(String text) {
-        List<String> lines = text.lines().filter(line -> !line.isBlank()).toList();
-        return lines.isEmpty() ? "no output" : lines.get(lines.size() - 1).trim();
-    }
-
-    private interface Turn {
-        void take(ServerUnderTest server);
-    }
-
-    private static void awake(ServerUnderTest server, Turn turn) {
-        server.thaw();
-        Pause.millis(SETTLE_MILLIS);
-        try {
-            turn.take(server);
-        } finally {
-            server.freeze();
-        }
+    private static WorkloadResult workload(ServerUnderTest server, WorkloadScenario row, String... extraArguments) {
+        return row.run(server.endpoint(), server.pid(), extraArguments).orThrow();
     }
 }

@@ -3,8 +3,8 @@ package io.metastore.bench.report;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.Loads;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -36,16 +36,18 @@ final class RestartRuns {
         Map<String, Object> times = new LinkedHashMap<>();
         KeySpace keys = new KeySpace("bench/key/", KEYS);
         ServerProcess fresh = launcher.startFresh(program);
-        ServerLauncher.require(launcher.loads(fresh, new KeySpace("bench/first/", 1), VALUE_BYTES)
-                .fill(1, 1, LIMIT));
+        launcher.loads(fresh, new KeySpace("bench/first/", 1), VALUE_BYTES)
+                .fill(1, 1, LIMIT)
+                .orThrow();
         times.put("first_put_s", sinceStart(fresh));
         times.put("ready_s", fresh.untilReady().toNanos() / 1e9);
-        ServerLauncher.require(launcher.loads(fresh, keys, VALUE_BYTES).fill(1, 16, LIMIT));
+        launcher.loads(fresh, keys, VALUE_BYTES).fill(1, 16, LIMIT).orThrow();
         launcher.stop(fresh);
 
         ServerProcess again = launcher.restart(fresh);
-        ServerLauncher.require(
-                launcher.loads(again, keys, VALUE_BYTES).get(new Loads.Plan(1, Duration.ZERO, Duration.ofMillis(1))));
+        launcher.loads(again, keys, VALUE_BYTES)
+                .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
+                .orThrow();
         times.put("restart_first_get_s", sinceStart(again));
         times.put("restart_ready_s", again.untilReady().toNanos() / 1e9);
         launcher.stop(again);

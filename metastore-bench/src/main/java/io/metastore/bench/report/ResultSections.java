@@ -1,6 +1,10 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.cluster.Spread;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Profile;
+import io.metastore.bench.scenario.ReportScenarios;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -136,7 +140,7 @@ final class ResultSections {
         return out
                 + watchTable(
                         recording,
-                        ReportScenario.BUSY_WATCH,
+                        ReportScenarios.BUSY_WATCH,
                         "100 watchers of one prefix on a stream each, and 50 clients that put")
                 + chart(recording, Charts.WATCH, "events a second by watchers of one prefix")
                 + analysis(

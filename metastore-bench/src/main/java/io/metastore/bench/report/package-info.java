@@ -1,4 +1,4 @@
-/** The performance report: measured on MetaStore and, where there is one, on real etcd in alternation; then written from what was recorded. */
+/** The {@code report} command: records results and renders them as Markdown, HTML and charts. */
 @NullMarked
 package io.metastore.bench.report;
 

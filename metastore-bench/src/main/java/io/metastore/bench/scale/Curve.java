@@ -2,8 +2,9 @@ package io.metastore.bench.scale;
 
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
-import io.metastore.bench.load.LoadResult;
 import io.metastore.bench.load.Loads;
 import io.metastore.bench.load.WatchPlan;
 import java.time.Duration;
@@ -17,11 +18,11 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, size, SMALL_VALUE);
-            ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
+            loads.fill(100, 16, FILL_LIMIT).orThrow();
             return List.of(
                     point(size, "put", warm(bench, plan -> loads.put(plan))),
                     point(size, "get", warm(bench, plan -> loads.get(plan))),
-                    point(size, "count", ServerLauncher.require(loads.count(500, bench.plan(4)))));
+                    point(size, "count", loads.count(500, bench.plan(4)).orThrow()));
         }
     },
 
@@ -30,10 +31,10 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 64, size);
-            ServerLauncher.require(loads.fill(1, 4, FILL_LIMIT));
+            loads.fill(1, 4, FILL_LIMIT).orThrow();
             return List.of(
-                    point(size, "put", ServerLauncher.require(loads.put(bench.plan(16)))),
-                    point(size, "get", ServerLauncher.require(loads.get(bench.plan(16)))));
+                    point(size, "put", loads.put(bench.plan(16)).orThrow()),
+                    point(size, "get", loads.get(bench.plan(16)).orThrow()));
         }
     },
 
@@ -41,11 +42,11 @@ enum Curve {
     CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
-            ServerLauncher.require(bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_LIMIT));
+            bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_LIMIT).orThrow();
             Loads loads = bench.loads(size, 10_000, VALUE);
             return List.of(
-                    point(size, "put", ServerLauncher.require(loads.put(bench.plan(size)))),
-                    point(size, "get", ServerLauncher.require(loads.get(bench.plan(size)))));
+                    point(size, "put", loads.put(bench.plan(size)).orThrow()),
+                    point(size, "get", loads.get(bench.plan(size)).orThrow()));
         }
     },
 
@@ -55,8 +56,10 @@ enum Curve {
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
             WatchPlan watch = new WatchPlan(size, size, Math.min(size, 1_000), VALUE);
-            return List.of(
-                    point(size, "put and event", ServerLauncher.require(loads.watch(watch, bench.plan(IN_FLIGHT)))));
+            return List.of(point(
+                    size,
+                    "put and event",
+                    loads.watch(watch, bench.plan(IN_FLIGHT)).orThrow()));
         }
     },
 
@@ -65,17 +68,22 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
-            LoadResult granted = ServerLauncher.require(loads.grant(TTL_SECONDS, size, FILL_LIMIT));
+            LoadResult granted =
+                    loads.leases().grant(TTL_SECONDS, size, FILL_LIMIT).orThrow();
             return List.of(
                     point(size, "grant", granted),
                     point(
                             size,
                             "grant or revoke",
-                            ServerLauncher.require(loads.lease(TTL_SECONDS, bench.plan(IN_FLIGHT)))),
+                            loads.leases()
+                                    .grantAndRevoke(TTL_SECONDS, bench.plan(IN_FLIGHT))
+                                    .orThrow()),
                     point(
                             size,
                             "keep-alive",
-                            ServerLauncher.require(loads.keepAlive(TTL_SECONDS, 1_000, bench.plan(IN_FLIGHT)))));
+                            loads.leases()
+                                    .keepAlive(TTL_SECONDS, 1_000, bench.plan(IN_FLIGHT))
+                                    .orThrow()));
         }
     },
 
@@ -85,12 +93,12 @@ enum Curve {
         List<Point> measure(Bench bench, int size) {
             int keys = Math.min(size, 10_000);
             Loads loads = bench.loads(CONNECTIONS, keys, VALUE);
-            ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
-            ServerLauncher.require(loads.compact(FILL_LIMIT));
+            loads.fill(100, 16, FILL_LIMIT).orThrow();
+            loads.compact(FILL_LIMIT).orThrow();
             for (int written = 0; written < size; written += keys) {
-                ServerLauncher.require(loads.fill(100, 16, FILL_LIMIT));
+                loads.fill(100, 16, FILL_LIMIT).orThrow();
             }
-            LoadResult compacted = ServerLauncher.require(loads.compact(FILL_LIMIT));
+            LoadResult compacted = loads.compact(FILL_LIMIT).orThrow();
             return List.of(new Point(
                     label(),
                     size,
@@ -108,13 +116,13 @@ enum Curve {
             return launcher.loads(server, connections, new KeySpace("bench/key/", keys), valueBytes);
         }
 
-        Loads.Plan plan(int inFlight) {
-            return new Loads.Plan(inFlight, warmup, window);
+        Window plan(int inFlight) {
+            return new Window(inFlight, warmup, window);
         }
     }
 
     private interface Load {
-        LoadResult run(Loads.Plan plan);
+        LoadResult run(Window plan);
     }
 
     private static final int CONNECTIONS = 4;
@@ -164,6 +172,6 @@ enum Curve {
     }
 
     private static LoadResult warm(Bench bench, Load load) {
-        return ServerLauncher.require(load.run(bench.plan(IN_FLIGHT)));
+        return load.run(bench.plan(IN_FLIGHT)).orThrow();
     }
 }

@@ -1,6 +1,6 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.driver.LoadResult;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

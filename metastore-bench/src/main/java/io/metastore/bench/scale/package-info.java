@@ -1,4 +1,4 @@
-/** What an operation costs as there is more of everything: keys, bytes, connections, watchers, leases, revisions. */
+/** The {@code scale} command: the cost of an operation as keys, values, connections, watchers or leases grow. */
 @NullMarked
 package io.metastore.bench.scale;
 

@@ -1,5 +1,13 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.Request;
+import io.metastore.bench.client.Response;
+import io.metastore.bench.client.ResponseCheck;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Errors;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,14 +35,16 @@ final class Compaction {
                 workload.phase("W6 put", keys, workload.puts("value-")),
                 workload.phase("W6 overwrite", keys, workload.puts("updated-value-")),
                 workload.phase(
-                        "W6 compact", 1, (number, startNanos) -> List.of(Request.compact(workload.revision, physical))),
+                        "W6 compact",
+                        1,
+                        (number, startNanos) -> Call.of(new Request.Compact(workload.revision, physical))),
                 workload.phase("W6 get", Math.max(500, keys / 10), workload.gets()));
         List<Row> rows = new ArrayList<>();
         Errors errors = new Errors();
         List<String> failures = new ArrayList<>();
         for (Phase phase : phases) {
             rows.add(Row.ofOperations(phase.name().substring("W6 ".length()), phase));
-            errors.addAll(phase.tally().errors());
+            errors.addAll(phase.recorder().errors());
             phase.failures().forEach(failure -> failures.add(phase.name() + ": " + failure));
         }
         return new WorkloadResult(
@@ -47,7 +57,7 @@ final class Compaction {
                         session.conditions(new Plan(1, keys, limit, 0))),
                 rows,
                 session.server(),
-                List.of(),
+                phases.get(0),
                 errors,
                 allowedErrorPercent,
                 failures,
@@ -64,18 +74,18 @@ final class Compaction {
 
     private Script puts(String value) {
         return (number, startNanos) ->
-                List.of(Request.put(key(number), Session.bytes(value + number), this::noteRevision));
+                Call.of(Request.put(key(number), Session.bytes(value + number)), this::noteRevision);
     }
 
     private Script gets() {
         return (number, startNanos) -> {
             long key = number % keys;
-            return List.of(Request.get(key(key), Session.bytes("updated-value-" + key)));
+            return Call.of(Request.get(key(key)), ResponseCheck.value(Session.bytes("updated-value-" + key)));
         };
     }
 
-    private @Nullable String noteRevision(Reply reply) {
-        revision = reply.revision();
+    private @Nullable String noteRevision(Response response) {
+        revision = response.revision;
         return null;
     }
 }

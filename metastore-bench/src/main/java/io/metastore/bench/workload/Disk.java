@@ -3,6 +3,7 @@ package io.metastore.bench.workload;
 import io.metastore.bench.measure.DiskProbe;
 import io.metastore.bench.measure.DiskUse;
 import io.metastore.bench.measure.Latency;
+import io.metastore.bench.measure.Numbers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -20,8 +21,8 @@ record Disk(@Nullable Path dir, Map<String, Object> flush, Optional<DiskUse> bef
         Map<String, Object> facts = new LinkedHashMap<>();
         if (flushes > 0) {
             Latency flush = DiskProbe.run(dir, flushes);
-            facts.put("disk_flush_p50_us", Session.decimals(flush.p50Micros()));
-            facts.put("disk_flush_p99_us", Session.decimals(flush.p99Micros()));
+            facts.put("disk_flush_p50_us", Numbers.rounded(flush.p50Micros()));
+            facts.put("disk_flush_p99_us", Numbers.rounded(flush.p99Micros()));
         }
         return new Disk(dir, facts, DiskUse.of(dir));
     }

@@ -1,5 +1,13 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.CallKind;
+import io.metastore.bench.client.Request;
+import io.metastore.bench.client.ResponseCheck;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
+import io.metastore.bench.measure.Numbers;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,7 +28,8 @@ final class LargeScale {
         rows.addAll(Row.ofCalls(phase, CallKind.PUT, CallKind.GET));
         Map<String, Object> details = new LinkedHashMap<>();
         details.put(
-                "rpc_per_second", Session.decimals(phase.perSecond(phase.tally().calls())));
+                "rpc_per_second",
+                Numbers.rounded(phase.perSecond(phase.recorder().calls())));
         details.putAll(session.cost(phase));
         return new WorkloadResult(
                 "W1",
@@ -31,8 +40,8 @@ final class LargeScale {
                         session.conditions(plan)),
                 rows,
                 details,
-                phase.timeline(),
-                phase.tally().errors(),
+                phase,
+                phase.recorder().errors(),
                 allowedErrorPercent,
                 phase.failures(),
                 Published.W1);
@@ -42,7 +51,7 @@ final class LargeScale {
         return (number, startNanos) -> {
             byte[] key = session.key("/load-test/client-" + worker + "/key-" + number);
             byte[] value = Session.bytes("value-" + worker + "-" + number);
-            return List.of(Request.put(key, value), Request.get(key, value));
+            return Call.of(Request.put(key, value)).then(Call.of(Request.get(key), ResponseCheck.value(value)));
         };
     }
 }

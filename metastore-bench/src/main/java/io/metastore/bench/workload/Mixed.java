@@ -1,5 +1,11 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.CallKind;
+import io.metastore.bench.client.Request;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,8 +65,8 @@ final class Mixed {
                         session.conditions(plan)),
                 rows,
                 details,
-                phase.timeline(),
-                phase.tally().errors(),
+                phase,
+                phase.recorder().errors(),
                 allowedErrorPercent,
                 phase.failures(),
                 Published.W3);
@@ -91,7 +97,7 @@ final class Mixed {
     }
 
     private Script fixed(CallKind role, int worker) {
-        return (number, startNanos) -> List.of(request(role, worker, number));
+        return (number, startNanos) -> Call.of(request(role, worker, number));
     }
 
     private Script drawn(int worker) {
@@ -100,7 +106,7 @@ final class Mixed {
             int draw = random.nextInt(10);
             CallKind kind =
                     draw < 4 ? CallKind.PUT : draw < 8 ? CallKind.GET : draw < 9 ? CallKind.RANGE : CallKind.DELETE;
-            return List.of(request(kind, worker, number));
+            return Call.of(request(kind, worker, number));
         };
     }
 
@@ -110,7 +116,7 @@ final class Mixed {
             return Request.put(session.key("/mixed/put-" + worker + "-" + key), Session.bytes("value-" + number));
         }
         if (kind == CallKind.RANGE) {
-            return Request.range(prefix, mode == Mode.EXACT ? 0 : RANGE_LIMIT);
+            return Request.prefix(prefix).withLimit(mode == Mode.EXACT ? 0 : RANGE_LIMIT);
         }
         byte[] key = session.key("/mixed/put-" + worker % 10 + "-" + number % 100);
         return kind == CallKind.GET ? Request.get(key) : Request.delete(key);

@@ -14,11 +14,11 @@ import java.util.Map;
  * @param rocksRate of its RocksDB engine, 0: none published
  * @param remark what else was published, or why nothing was
  */
-record Published(String condition, String unit, double memoryRate, double rocksRate, String remark) {
-    static final Published W1 = new Published(
+public record Published(String condition, String unit, double memoryRate, double rocksRate, String remark) {
+    public static final Published W1 = new Published(
             "50 workers x 1000 pairs", "pairs/s", 1014.59, 372.68, "mean 49.26 ms (memory), 133.57 ms (RocksDB)");
-    static final Published W2 = new Published("20 workers, free running, 30 s", "PUT/s", 453, 173, "");
-    static final Published W3 =
+    public static final Published W2 = new Published("20 workers, free running, 30 s", "PUT/s", 453, 173, "");
+    public static final Published W3 =
             new Published("30 workers, free running", "op/s", 6476, 4921, "about 96 % of it GETs from a local map");
     static final Published W4 =
             new Published("100 watches, 1000 events", "events/s", 0, 0, "none: it did not end within 20 minutes");

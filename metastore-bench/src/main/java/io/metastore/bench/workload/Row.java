@@ -1,5 +1,7 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.CallKind;
+import io.metastore.bench.driver.Phase;
 import io.metastore.bench.measure.Latency;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -15,15 +17,15 @@ record Row(String name, double perSecond, Latency latency) {
     }
 
     static Row ofOperations(String name, Phase phase) {
-        return of(name, phase, phase.tally().operationLatency());
+        return of(name, phase, phase.recorder().operationLatency());
     }
 
     /** A row for each of these kinds of call that was seen. */
     static List<Row> ofCalls(Phase phase, CallKind... kinds) {
         List<Row> rows = new ArrayList<>();
         for (CallKind kind : kinds) {
-            if (phase.tally().saw(kind)) {
-                rows.add(of(kind.label(), phase, phase.tally().callLatency(kind)));
+            if (phase.recorder().saw(kind)) {
+                rows.add(of(kind.label(), phase, phase.recorder().callLatency(kind)));
             }
         }
         return rows;

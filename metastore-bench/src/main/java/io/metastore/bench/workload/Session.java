@@ -1,6 +1,14 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.load.LoadTarget;
+import io.metastore.bench.client.EtcdClient;
+import io.metastore.bench.driver.ClientKind;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Progress;
+import io.metastore.bench.driver.Script;
+import io.metastore.bench.driver.WorkerPool;
+import io.metastore.bench.measure.Numbers;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,18 +27,18 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
     }
 
     EtcdClient connect() {
-        return client.connect(target);
+        return target.connect(client);
     }
 
     /** One load on connections of its own. */
     Phase run(String name, Plan plan, List<Script> scripts) {
-        try (EtcdClient link = connect()) {
-            return run(name, plan, scripts, link);
+        try (EtcdClient open = connect()) {
+            return run(name, plan, scripts, open);
         }
     }
 
-    Phase run(String name, Plan plan, List<Script> scripts, EtcdClient link) {
-        return new WorkerPool(target, link, plan).run(name, scripts, progress);
+    Phase run(String name, Plan plan, List<Script> scripts, EtcdClient open) {
+        return new WorkerPool(target, open, plan).showing(progress).run(name, scripts);
     }
 
     /** Where and how it ran, for the title. */
@@ -43,11 +51,11 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
     /** What it cost; of the server only if its process is known. */
     Map<String, Object> cost(Phase phase) {
         Map<String, Object> cost = new LinkedHashMap<>();
-        cost.put("seconds", decimals(phase.cpu().nanos() / 1e9));
-        cost.put("client_cpu_seconds", decimals(phase.cpu().clientNanos() / 1e9));
-        cost.put("foreign_cpu_percent", decimals(phase.cpu().foreignShare() * 100));
+        cost.put("seconds", Numbers.rounded(phase.cpu().nanos() / 1e9));
+        cost.put("client_cpu_seconds", Numbers.rounded(phase.cpu().clientNanos() / 1e9));
+        cost.put("foreign_cpu_percent", Numbers.rounded(phase.cpu().foreignShare() * 100));
         if (!target.serverPids().isEmpty()) {
-            cost.put("server_cpu_seconds", decimals(phase.cpu().serverNanos() / 1e9));
+            cost.put("server_cpu_seconds", Numbers.rounded(phase.cpu().serverNanos() / 1e9));
         }
         cost.putAll(server());
         return cost;
@@ -58,9 +66,5 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return target.serverPids().isEmpty()
                 ? Map.of()
                 : Map.of("server_rss_bytes", target.memory().residentBytes());
-    }
-
-    static double decimals(double value) {
-        return Math.round(value * 1000) / 1000.0;
     }
 }

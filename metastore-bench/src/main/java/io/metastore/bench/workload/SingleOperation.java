@@ -1,5 +1,12 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.CallKind;
+import io.metastore.bench.client.Request;
+import io.metastore.bench.client.ResponseCheck;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -73,14 +80,14 @@ final class SingleOperation {
                 String.format(
                         Locale.ROOT,
                         "%s: %d workers, values of %d bytes; %s",
-                        operation.name().toLowerCase(java.util.Locale.ROOT),
+                        operation.name().toLowerCase(Locale.ROOT),
                         plan.workers(),
                         keys.valueBytes(),
                         session.conditions(plan)),
                 rows,
                 session.cost(phase),
-                phase.timeline(),
-                phase.tally().errors(),
+                phase,
+                phase.recorder().errors(),
                 0,
                 phase.failures(),
                 Published.SINGLE);
@@ -94,7 +101,7 @@ final class SingleOperation {
         if (operation != Operation.GET && operation != Operation.RANGE) {
             return;
         }
-        Script puts = (number, startNanos) -> List.of(Request.put(readKey(number % readKeys()), value));
+        Script puts = (number, startNanos) -> Call.of(Request.put(readKey(number % readKeys()), value));
         int workers = Math.min(FILLERS, readKeys());
         List<Script> scripts = new ArrayList<>();
         for (int w = 0; w < workers; w++) {
@@ -103,29 +110,28 @@ final class SingleOperation {
         }
         long each = (readKeys() + workers - 1L) / workers;
         Phase phase = session.run("fill", new Plan(workers, each, plan.time().plusSeconds(60), 0), scripts);
-        if (phase.tally().errors().total() > 0 || !phase.failures().isEmpty()) {
+        if (phase.recorder().errors().total() > 0 || !phase.failures().isEmpty()) {
             throw new IllegalStateException("could not put what is to be read: %s %s"
-                    .formatted(phase.tally().errors().byText(), phase.failures()));
+                    .formatted(phase.recorder().errors().byText(), phase.failures()));
         }
     }
 
     private Script script(int worker) {
         return (number, startNanos) -> switch (operation) {
-            case PUT -> List.of(Request.put(ownKey(worker, number), value));
-            case GET -> List.of(Request.get(readKey((number + worker) % readKeys()), value));
+            case PUT -> Call.of(Request.put(ownKey(worker, number), value));
+            case GET -> Call.of(Request.get(readKey((number + worker) % readKeys())), ResponseCheck.value(value));
             case DELETE -> {
                 byte[] key = ownKey(worker, number);
-                yield List.of(Request.put(key, value), Request.delete(key));
+                yield Call.of(Request.put(key, value)).then(Call.of(Request.delete(key)));
             }
-            case RANGE -> List.of(Request.range(session.key("/single/read-"), 0));
-            case TXN -> List.of(Request.create(ownKey(worker, number), value, ReplyCheck.NONE));
+            case RANGE -> Call.of(Request.prefix(session.key("/single/read-")));
+            case TXN -> Call.of(Request.createIfAbsent(ownKey(worker, number), value));
             case LEASE -> {
                 // As etcd's clients count theirs: any positive id that is not in use.
                 long lease = (1L << 40) + ((long) worker << 32) + System.nanoTime() % (1L << 31) + 1;
-                yield List.of(
-                        Request.grant(lease, TTL_SECONDS),
-                        Request.putUnderLease(ownKey(worker, number), value, lease),
-                        Request.revoke(lease));
+                yield Call.of(new Request.Grant(lease, TTL_SECONDS))
+                        .then(Call.of(new Request.Put(ownKey(worker, number), value, lease)))
+                        .then(Call.of(new Request.Revoke(lease)));
             }
         };
     }

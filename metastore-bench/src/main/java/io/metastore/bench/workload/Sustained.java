@@ -1,5 +1,10 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.Request;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,7 +18,7 @@ final class Sustained {
         for (int w = 0; w < plan.workers(); w++) {
             String prefix = "/sustained/client-" + w + "/op-";
             scripts.add((number, startNanos) ->
-                    List.of(Request.put(session.key(prefix + number), Session.bytes("value-" + number))));
+                    Call.of(Request.put(session.key(prefix + number), Session.bytes("value-" + number))));
         }
         Phase phase = session.run("W2", plan, scripts);
         return new WorkloadResult(
@@ -25,8 +30,8 @@ final class Sustained {
                         session.conditions(plan)),
                 List.of(Row.ofOperations("put", phase)),
                 session.cost(phase),
-                phase.timeline(),
-                phase.tally().errors(),
+                phase,
+                phase.recorder().errors(),
                 allowedErrorPercent,
                 phase.failures(),
                 Published.W2);

@@ -1,5 +1,10 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.Request;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,20 +40,20 @@ final class Transactions {
                         session.conditions(plan)),
                 List.of(Row.ofOperations("txn", phase)),
                 details,
-                phase.timeline(),
-                phase.tally().errors(),
+                phase,
+                phase.recorder().errors(),
                 allowedErrorPercent,
                 phase.failures(),
                 Published.W5);
     }
 
     private Script script(int worker) {
-        return (number, startNanos) -> List.of(Request.create(
-                session.key("/txn-test/client-" + worker + "/key-" + number),
-                Session.bytes("value-" + number),
-                reply -> {
-                    existed += reply.succeeded() ? 0 : 1;
+        return (number, startNanos) -> Call.of(
+                Request.createIfAbsent(
+                        session.key("/txn-test/client-" + worker + "/key-" + number), Session.bytes("value-" + number)),
+                response -> {
+                    existed += response.succeeded ? 0 : 1;
                     return null;
-                }));
+                });
     }
 }

@@ -1,8 +1,11 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.client.Request;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Script;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -20,12 +23,11 @@ final class WarmUp {
         if (!time.isZero() && DONE.compareAndSet(false, true)) {
             byte[] key = session.key("/warm-up");
             byte[] value = Session.bytes("value");
-            Script script = (number, startNanos) -> List.of(
-                    Request.put(key, value),
-                    Request.get(key),
-                    Request.create(key, value, ReplyCheck.NONE),
-                    Request.range(key, 1),
-                    Request.delete(key));
+            Script script = (number, startNanos) -> Call.of(Request.put(key, value))
+                    .then(Call.of(Request.get(key)))
+                    .then(Call.of(Request.createIfAbsent(key, value)))
+                    .then(Call.of(Request.prefix(key).withLimit(1)))
+                    .then(Call.of(Request.delete(key)));
             var unused = session.run("warm-up", new Plan(WORKERS, 0, time, 0), Collections.nCopies(WORKERS, script));
         }
     }

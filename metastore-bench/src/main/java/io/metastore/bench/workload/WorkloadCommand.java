@@ -1,12 +1,15 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.load.LoadTarget;
+import io.metastore.bench.driver.ClientKind;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Plan;
+import io.metastore.bench.driver.Progress;
 import io.metastore.bench.measure.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
-import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -24,11 +27,11 @@ public final class WorkloadCommand {
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    private Map<String, Object> numbers = Map.of();
+    private @Nullable WorkloadResult lastResult;
 
-    /** Of the last workload; empty if there was none. */
-    Map<String, Object> numbers() {
-        return numbers;
+    @Nullable
+    WorkloadResult lastResult() {
+        return lastResult;
     }
 
     @Command(name = "W1", description = "large scale: 50 workers, each 1000 times a put and a get of the same key")
@@ -74,7 +77,7 @@ public final class WorkloadCommand {
                 session -> WatchScale.run(
                         session,
                         options.counted(1, usualPuts),
-                        new WatchScale.Watchers(
+                        new WatchScale.Layout(
                                 watchers, options.client == ClientKind.JETCD ? watchers : streams, sharedPrefix),
                         0));
     }
@@ -133,9 +136,9 @@ public final class WorkloadCommand {
             WorkloadResult result = workload.apply(session).with(disk.after());
             out.print(result.toText());
             out.flush();
-            numbers = result.toMap();
+            lastResult = result;
             if (options.json != null) {
-                Files.writeString(options.json, Json.write(numbers));
+                Files.writeString(options.json, Json.write(result.toMap()));
             }
             return result.verdict().isEmpty() ? 0 : 1;
         } catch (IllegalArgumentException e) {

@@ -2,7 +2,9 @@ package io.metastore.bench.workload;
 
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
-import io.metastore.bench.load.LoadTarget;
+import io.metastore.bench.driver.ClientKind;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Plan;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

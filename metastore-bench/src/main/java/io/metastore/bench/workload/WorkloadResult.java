@@ -1,5 +1,10 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.driver.Errors;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.Phase;
+import io.metastore.bench.measure.CpuSample;
+import io.metastore.bench.measure.ProcessUsage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,30 +16,30 @@ import java.util.Map;
  *
  * @param rows the first is what is compared with the published figure
  * @param details more numbers, by name
- * @param timeline how the load went on, if that was recorded
+ * @param phase the run that produced the first row
  * @param failures what makes it fail beside too many errors
  */
-record WorkloadResult(
+public record WorkloadResult(
         String id,
         String title,
         List<Row> rows,
         Map<String, Object> details,
-        List<Map<String, Object>> timeline,
+        Phase phase,
         Errors errors,
         double allowedErrorPercent,
         List<String> failures,
         Published published) {
 
-    WorkloadResult {
+    public WorkloadResult {
         rows = List.copyOf(rows);
-        timeline = List.copyOf(timeline);
+
         failures = List.copyOf(failures);
     }
 
     WorkloadResult with(Map<String, Object> moreDetails) {
         Map<String, Object> all = new LinkedHashMap<>(details);
         all.putAll(moreDetails);
-        return new WorkloadResult(id, title, rows, all, timeline, errors, allowedErrorPercent, failures, published);
+        return new WorkloadResult(id, title, rows, all, phase, errors, allowedErrorPercent, failures, published);
     }
 
     /** Why it failed; empty if it did not. */
@@ -65,13 +70,30 @@ record WorkloadResult(
         return text.toString();
     }
 
-    Map<String, Object> toMap() {
+    /** Returns the first row in the form that comparisons use. */
+    public LoadResult summary(ProcessUsage.Memory serverMemory) {
+        Row row = rows.get(0);
+        long count = row.latency().count();
+        CpuSample.Use cpu = phase.cpu().withNanos((long) (count * 1e9 / row.perSecond()));
+        return new LoadResult(
+                id,
+                count,
+                phase.recorder().responseBytes(),
+                errors.total(),
+                errors.byText(),
+                row.latency(),
+                cpu,
+                serverMemory,
+                Map.of());
+    }
+
+    public Map<String, Object> toMap() {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("id", id);
         map.put("title", title);
         map.put("rows", rows.stream().map(Row::toMap).toList());
         map.put("details", details);
-        map.put("timeline", timeline);
+        map.put("timeline", phase.timeline());
         map.put("errors", errors.total());
         map.put("errors_by_code", errors.byCode());
         map.put("error_texts", errors.byText());

@@ -3,16 +3,25 @@ package io.metastore.bench.workload;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
-import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
  * A workload as the command line runs it, in this process.
  *
  * @param text all that it printed
- * @param numbers its result as it goes into a file of JSON; empty if there was none
+ * @param result null if the workload could not run
  */
-public record WorkloadRun(int exitCode, String text, Map<String, Object> numbers) {
+public record WorkloadRun(
+        int exitCode, String text, @Nullable WorkloadResult result) {
+    /** Returns the result, or throws an IllegalStateException with the last line of output if the workload failed. */
+    public WorkloadResult orThrow() {
+        if (exitCode != 0 || result == null) {
+            throw new IllegalStateException(
+                    "it failed: " + text.strip().lines().reduce("no output", (earlier, later) -> later.strip()));
+        }
+        return result;
+    }
 
     /** Runs it, with the arguments that follow {@code metastore-bench workload}. */
     public static WorkloadRun of(List<String> arguments) {
@@ -24,6 +33,6 @@ public record WorkloadRun(int exitCode, String text, Map<String, Object> numbers
                 .setOut(out)
                 .setErr(out)
                 .execute(arguments.toArray(String[]::new));
-        return new WorkloadRun(exitCode, text.toString(), command.numbers());
+        return new WorkloadRun(exitCode, text.toString(), command.lastResult());
     }
 }

@@ -1,4 +1,4 @@
-/** Six whole workloads, W1 to W6, against any etcd v3 endpoint: as MetaStore in Go was measured, with what was wrong mended. */
+/** Scripts for the workloads W1 to W6 of the Go project axfor/MetaStore, and the {@code workload} command. */
 @NullMarked
 package io.metastore.bench.workload;
 

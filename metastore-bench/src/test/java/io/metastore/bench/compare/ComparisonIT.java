@@ -6,7 +6,11 @@ import io.metastore.bench.FakeEtcd;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.cluster.ServerSetup;
+import io.metastore.bench.runner.Alternation;
+import io.metastore.bench.scenario.Dataset;
+import io.metastore.bench.scenario.Scenario;
+import io.metastore.bench.scenario.Timing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,9 +37,8 @@ class ComparisonIT {
     }
 
     @Test
-    @Tag("slow")
     @Timeout(180)
-    void whoComesFirstTakesTurnsAndNobodyIsAskedInBetween() throws IOException {
+    void alternatesTheOrderAndQueriesServersOnlyAtTheEnd() throws IOException {
         CompareOptions options = CommandLine.populateCommand(
                 new CompareOptions(),
                 "--alternations=3",
@@ -51,18 +53,12 @@ class ComparisonIT {
         List<ServerSetup> sides = List.of(new Noting("one", fake, notes), new Noting("other", fake, notes));
 
         AtomicInteger loads = new AtomicInteger();
-        Scenario numbered = new Scenario(
-                "get",
-                "get",
-                4,
-                Scenario.Addressed.LEADER,
-                (load, plan) -> load.get(plan).with(Map.of("load", loads.incrementAndGet())),
-                null,
-                null);
+        Scenario numbered = Scenario.of(
+                "get", "get", Dataset.filled("bench/key/", 1_000, 16), Timing.LONG, 4, (load, plan) -> load.get(plan)
+                        .with(Map.of("load", loads.incrementAndGet())));
 
-        try (ServerLauncher launcher = new ServerLauncher(options.launcher(), List.of(fake));
-                Comparison comparison =
-                        new Comparison(launcher, options, sides, 1, new KeySpace("bench/key/", 1_000), 16)) {
+        try (ServerLauncher launcher = new ServerLauncher(options.launchOptions(), List.of(fake));
+                Comparison comparison = new Comparison(launcher, options, sides, 1, numbered.dataset())) {
             List<Alternation> pairs = comparison.measure(numbered).alternations();
 
             // The first two loads warm up.

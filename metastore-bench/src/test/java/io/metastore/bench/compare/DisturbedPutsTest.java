@@ -2,7 +2,7 @@ package io.metastore.bench.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.ProcessUsage;
@@ -33,7 +33,7 @@ class DisturbedPutsTest {
 
     @Test
     void oneFailedPutInOneRoundMissesTheGoal() {
-        Report report = new Report(Map.of());
+        Report report = new Report(Map.of(), "etcd", 1);
 
         DisturbedPuts.report(report, "due", "s", null, rounds(2, 0, 3), rounds(0, 1, 0));
 

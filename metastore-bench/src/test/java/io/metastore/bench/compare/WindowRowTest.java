@@ -2,11 +2,13 @@ package io.metastore.bench.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.bench.cluster.Spread;
-import io.metastore.bench.load.LoadResult;
+import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.runner.Alternation;
+import io.metastore.bench.scenario.Goal;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -75,7 +77,7 @@ class WindowRowTest {
     void severalStartsCountEachByAllItsWindows() {
         Alternation even = new Alternation(result(100, 10, 0, 0), result(100, 10, 0, 0));
         Alternation stalled = new Alternation(result(100, 10, 0, 0), result(40, 10, 0, 0));
-        Report report = new Report(Map.of());
+        Report report = new Report(Map.of(), "etcd", 1);
 
         report.add(row(Goal.atLeast(0.97), null, even, even, stalled));
         report.add(row(Goal.atLeast(0.97), null, even, even, even));
@@ -98,7 +100,7 @@ class WindowRowTest {
     void eachPairOfSidesHasItsTable() {
         Alternation one =
                 new Alternation(result(100, 10, 0, 0), result(90, 10, 0, 0).with(Map.of("lost", 7)));
-        Report report = new Report(Map.of());
+        Report report = new Report(Map.of(), "etcd", 1);
         report.add(row(null, null, one));
         report.add(new WindowRow(
                 "audit-put", new WindowRow.Names("ours", "ours with audit"), List.of(List.of(one)), false, null, null));
@@ -115,7 +117,7 @@ class WindowRowTest {
 
     @Test
     void reportsAsMarkdown() {
-        Report report = new Report(Map.of("machine", "2 CPUs"));
+        Report report = new Report(Map.of("machine", "2 CPUs"), "etcd", 1);
         report.add(row(null, null, new Alternation(result(100, 10, 0, 0), result(200, 5, 0, 0))));
         report.add(new MeasureRow("startup", "s", Spread.of(0.5), Spread.of(1, 2, 3), Goal.atMost(1.5)));
         report.fail("scale-10m", new IllegalStateException("no disk"));

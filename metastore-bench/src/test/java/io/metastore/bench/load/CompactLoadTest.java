@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.driver.LoadTarget;
 import io.metastore.server.MetaStoreServer;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,8 +2,10 @@ package io.metastore.bench.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.bench.client.Response;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.driver.LoadTarget;
 import io.metastore.server.MetaStoreServer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,10 +22,8 @@ class DeleteLoadTest {
         return new Loads(target, new KeySpace(prefix, 25), 1);
     }
 
-    private static long callsToDelete(Loads keys, int pageKeys) {
-        LoadResult result = keys.deletePrefix(pageKeys, LIMIT);
-        assertThat(result.errorTexts()).isEmpty();
-        return result.operations();
+    private static Response read(Loads loads) {
+        return loads.driver().call(loads.keys().all(), LIMIT);
     }
 
     @Test
@@ -39,12 +39,13 @@ class DeleteLoadTest {
                 assertThat(keys(target, prefix).fill(5, 1, LIMIT).errorTexts()).isEmpty();
             }
 
-            // A list and a delete for each page, and a list that finds nothing.
-            assertThat(callsToDelete(keys(target, "a/"), 10)).isEqualTo(2 * 3 + 1);
-            assertThat(callsToDelete(keys(target, "a/"), 10)).isEqualTo(1);
-            assertThat(callsToDelete(keys(target, "a"), 1))
-                    .as("the 50 beside it")
-                    .isEqualTo(2 * 50 + 1);
+            long before = read(keys(target, "a")).revision;
+            keys(target, "a/").deletePrefix(10, LIMIT).orThrow();
+            assertThat(read(keys(target, "a/")).count).isZero();
+            assertThat(read(keys(target, "a")).count).isEqualTo(50);
+            assertThat(read(keys(target, "a")).revision)
+                    .as("one revision for each page")
+                    .isEqualTo(before + 3);
         }
     }
 }

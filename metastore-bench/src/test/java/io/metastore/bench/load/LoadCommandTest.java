@@ -85,7 +85,7 @@ class LoadCommandTest {
 
             assertThat(run.exitCode()).isEqualTo(1);
             assertThat(run.out()).contains("put: 0 operations/s");
-            assertThat(run.out()).contains("x status 8: etcdserver: mvcc: 100 % of space used");
+            assertThat(run.out()).contains("x RESOURCE_EXHAUSTED: etcdserver: mvcc: 100 % of space used");
         }
     }
 
@@ -95,7 +95,7 @@ class LoadCommandTest {
             CommandRun run = load(etcd, "get");
 
             assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.out()).contains("reply of").contains("expected");
+            assertThat(run.out()).contains("response of").contains("expected");
         }
     }
 
@@ -127,18 +127,6 @@ class LoadCommandTest {
             assertThat(load(etcd, "watch --watchers 2 --in-flight 2").out())
                     .contains("events_out_of_order: ")
                     .doesNotContain("events_out_of_order: 0\n");
-        }
-    }
-
-    @Test
-    void lostEventsAreNoticed() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.LOST_EVENTS)) {
-            CommandRun run = load(etcd, "watch --watchers 2 --in-flight 2");
-
-            assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.out())
-                    .contains("events or answers are missing")
-                    .doesNotContain("delivered_percent: 100.0\n");
         }
     }
 

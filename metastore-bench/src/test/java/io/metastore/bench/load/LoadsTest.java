@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.metastore.bench.FakeEtcd;
+import io.metastore.bench.client.AuthTokens;
 import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.cluster.ServerCertificate;
+import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.driver.LoadTarget;
+import io.metastore.bench.driver.Window;
 import io.metastore.bench.measure.Json;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LoadsTest {
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final int VALUE_BYTES = 100;
-    private static final Loads.Plan SHORT = new Loads.Plan(4, Duration.ZERO, Duration.ofMillis(100));
+    private static final Window SHORT = new Window(4, Duration.ZERO, Duration.ofMillis(100));
 
     private final ClientEventLoop client = new ClientEventLoop();
 
@@ -52,7 +56,9 @@ class LoadsTest {
     void aUserOfTheKeysOnlyIsMadeAndLetIn() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads anybody = loads(etcd.endpoint(), Access.PLAIN);
-            AuthTokens tokens = anybody.enableAuth(LIMIT);
+            AuthTokens tokens = anybody.driver()
+                    .admin(LIMIT)
+                    .enableAuth(anybody.keys().all().key());
 
             assertThat(tokens).isEqualTo(new AuthTokens("token.bench", "token.root"));
             assertThat(etcd.auth().granted())
@@ -65,10 +71,10 @@ class LoadsTest {
                             "user bench",
                             "bench is bench",
                             "on");
-            assertThat(anybody.put(SHORT).errorTexts()).containsKey("status 7: etcdserver: permission denied");
-            assertThat(anybody.with(tokens.user()).put(SHORT).errors()).isZero();
-            assertThat(anybody.with(tokens.user()).compact(LIMIT).errors()).isPositive();
-            assertThat(anybody.with(tokens.root()).compact(LIMIT).errors()).isZero();
+            assertThat(anybody.put(SHORT).errorTexts()).containsKey("PERMISSION_DENIED: etcdserver: permission denied");
+            assertThat(anybody.withToken(tokens.user()).put(SHORT).errors()).isZero();
+            assertThat(anybody.withToken(tokens.user()).compact(LIMIT).errors()).isPositive();
+            assertThat(anybody.withToken(tokens.root()).compact(LIMIT).errors()).isZero();
         }
     }
 
@@ -91,6 +97,9 @@ class LoadsTest {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
 
+            new Loads(loads.driver().target(), new KeySpace("bench/key/", 1), VALUE_BYTES)
+                    .fill(1, 1, LIMIT)
+                    .orThrow();
             assertThat(loads.snapshot(LIMIT).errorTexts().keySet())
                     .singleElement()
                     .asString()
@@ -98,7 +107,7 @@ class LoadsTest {
             loads.fill(10, 4, LIMIT);
             LoadResult whole = loads.snapshot(LIMIT);
             assertThat(whole.errors()).isZero();
-            assertThat(whole.replyBytes()).isBetween(5_000L, 5_500L);
+            assertThat(whole.responseBytes()).isBetween(5_000L, 5_500L);
             assertThat(loads.defragment(LIMIT).operations()).isEqualTo(1);
         }
     }
@@ -107,10 +116,29 @@ class LoadsTest {
     void countsTheLeasesThatTheServerLists() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
-            assertThat(loads.leases(LIMIT)).isZero();
+            assertThat(loads.driver().admin(LIMIT).leaseCount()).isZero();
 
-            loads.grant(600, 3, LIMIT);
-            assertThat(loads.leases(LIMIT)).isEqualTo(3);
+            loads.leases().grant(600, 3, LIMIT);
+            assertThat(loads.driver().admin(LIMIT).leaseCount()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void leasesThatExpireTogetherGetTheRemainingTime() {
+        assertThat(LeaseLoads.ttlSeconds(600_500_000_000L)).isEqualTo(601);
+        assertThat(LeaseLoads.ttlSeconds(-5_000_000_000L)).isOne();
+    }
+
+    @Test
+    void aFailedModCompareSuppliesTheRevisionForTheNext() throws Exception {
+        try (FakeEtcd etcd = new FakeEtcd()) {
+            Loads loads =
+                    new Loads(LoadTarget.of(client, Endpoint.parse(etcd.endpoint()), 1, 0), new KeySpace("k", 1), 1);
+            loads.fill(1, 1, LIMIT).orThrow();
+            long before = etcd.revision();
+            LoadResult txns = loads.txn(Loads.CompareTarget.MOD, new Window(1, Duration.ZERO, Duration.ofMillis(200)))
+                    .orThrow();
+            assertThat(etcd.revision() - before).isEqualTo(txns.operations() - 1);
         }
     }
 
@@ -118,12 +146,12 @@ class LoadsTest {
     void addsAMemberAndRemovesIt() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
-            assertThat(loads.leads(LIMIT)).isTrue();
+            assertThat(loads.driver().admin(LIMIT).isLeader()).isTrue();
 
-            long id = loads.addMember("http://127.0.0.1:1", LIMIT);
+            long id = loads.driver().admin(LIMIT).addMember("http://127.0.0.1:1");
             assertThat(etcd.members()).containsExactly(Map.entry(id, "http://127.0.0.1:1"));
 
-            loads.removeMember(id, LIMIT);
+            loads.driver().admin(LIMIT).removeMember(id);
             assertThat(etcd.members()).isEmpty();
         }
     }
@@ -177,7 +205,7 @@ class LoadsTest {
                             .gatewayPut(SHORT)
                             .errorTexts()
                             .keySet())
-                    .anySatisfy(text -> assertThat(text).isEqualTo("HTTP status 503: {\"header\":{}}"));
+                    .anySatisfy(text -> assertThat(text).isEqualTo("GATEWAY: HTTP status 503: {\"header\":{}}"));
         } finally {
             gateway.stop(0);
             threads.shutdownNow();

@@ -2,6 +2,7 @@ package io.metastore.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.bench.scenario.Profile;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

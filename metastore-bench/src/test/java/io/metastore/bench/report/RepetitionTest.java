@@ -2,6 +2,8 @@ package io.metastore.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.bench.scenario.Profile;
+import io.metastore.bench.scenario.WorkloadScenario;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,11 +13,11 @@ import org.junit.jupiter.api.Test;
 class RepetitionTest {
     private final Recording recording =
             Recording.begin(Profile.MOMENT, List.of(Recording.ETCD, Recording.OURS), Map.of());
-    private final List<ReportScenario> rows = new ArrayList<>();
+    private final List<WorkloadScenario> rows = new ArrayList<>();
 
     /** A row whose ratios are the low and the high one in turn. */
     private void measured(String id, int rounds, double low, double high) {
-        rows.add(new ReportScenario(id, "", 5));
+        rows.add(new WorkloadScenario(id, "", 5));
         for (int round = 0; round < rounds; round++) {
             recording.addRun(id, Recording.ETCD, rate(1));
             recording.addRun(id, Recording.OURS, rate(round % 2 == 0 ? low : high));
@@ -27,7 +29,7 @@ class RepetitionTest {
     }
 
     private Optional<String> next() {
-        return Repetition.next(rows, recording).map(ReportScenario::id);
+        return Repetition.next(rows, recording).map(WorkloadScenario::id);
     }
 
     @Test

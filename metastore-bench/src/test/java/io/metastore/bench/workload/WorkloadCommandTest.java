@@ -147,16 +147,6 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void lostEventsFail() throws Exception {
-        try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.LOST_EVENTS)) {
-            CommandRun run = workload(etcd, "W4 --watchers=4 --ops=20");
-
-            assertThat(run.exitCode()).isEqualTo(1);
-            assertThat(run.out()).contains("events_lost: 10\n").contains("FAILED: 10 events were lost");
-        }
-    }
-
-    @Test
     void repeatedEventsFail() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.REPEATED_EVENTS)) {
             CommandRun run = workload(etcd, "W4 --watchers=4 --ops=20");

@@ -1,4 +1,4 @@
-/** Just enough of HTTP/1.1 to load the JSON gateway. */
+/** A minimal HTTP/1.1 connection for the JSON gateway. */
 @NullMarked
 package io.metastore.bench.client.http1;
 

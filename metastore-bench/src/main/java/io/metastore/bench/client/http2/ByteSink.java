@@ -105,19 +105,24 @@ public final class ByteSink {
         bytesField(field, source, 0, source.length);
     }
 
-    /** Starts a nested message whose length the caller knows. */
-    public void messageField(int field, int length) {
+    /** Starts a nested message and returns the position to pass to {@link #endMessage}. */
+    public int beginMessage(int field) {
         varint(((long) field << 3) | 2);
+        return size;
+    }
+
+    /** Completes a nested message by inserting its length in front of it. */
+    public void endMessage(int start) {
+        int length = size - start;
+        ensure(10);
+        System.arraycopy(bytes, start, bytes, start + varintBytes(length), length);
+        size = start;
         varint(length);
+        size += length;
     }
 
-    public static int varintBytes(long value) {
+    private static int varintBytes(long value) {
         return Math.max(1, (Long.SIZE - Long.numberOfLeadingZeros(value) + 6) / 7);
-    }
-
-    /** Bytes of a length-delimited field with a number below 16. */
-    public static int bytesFieldBytes(int length) {
-        return 1 + varintBytes(length) + length;
     }
 
     private void ensure(int more) {

@@ -1,4 +1,4 @@
-/** Just enough of gRPC over HTTP/2 to load a server at a microsecond of client CPU per call. */
+/** A minimal gRPC transport over HTTP/2, on one Netty event loop. */
 @NullMarked
 package io.metastore.bench.client.http2;
 

@@ -3,7 +3,7 @@ package io.metastore.bench.client.jetcd;
 import io.grpc.Status;
 
 /** A call that jetcd gave up: why, in the words of gRPC. */
-public final class CallException extends Exception {
+final class CallException extends Exception {
     private static final long serialVersionUID = 1;
 
     private final String code;
@@ -23,7 +23,7 @@ public final class CallException extends Exception {
     }
 
     /** The name of gRPC's status code. */
-    public String code() {
+    String code() {
         return code;
     }
 }

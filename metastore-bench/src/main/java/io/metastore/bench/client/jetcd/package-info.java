@@ -1,4 +1,4 @@
-/** jetcd, etcd's client library for Java, as a program uses it that waits for each answer. */
+/** The stock client: jetcd, and plain grpc-java for RangeStream, which jetcd lacks. */
 @NullMarked
 package io.metastore.bench.client.jetcd;
 

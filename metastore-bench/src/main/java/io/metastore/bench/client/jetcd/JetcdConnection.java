@@ -1,0 +1,235 @@
+package io.metastore.bench.client.jetcd;
+
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KV;
+import io.etcd.jetcd.KeyValue;
+import io.etcd.jetcd.Watch;
+import io.etcd.jetcd.kv.GetResponse;
+import io.etcd.jetcd.kv.TxnResponse;
+import io.etcd.jetcd.op.Cmp;
+import io.etcd.jetcd.op.CmpTarget;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.CompactOption;
+import io.etcd.jetcd.options.DeleteOption;
+import io.etcd.jetcd.options.GetOption;
+import io.etcd.jetcd.options.PutOption;
+import io.etcd.jetcd.options.WatchOption;
+import io.etcd.jetcd.watch.WatchEvent;
+import io.etcd.jetcd.watch.WatchResponse;
+import io.grpc.Status;
+import io.metastore.bench.client.KeyValueView;
+import io.metastore.bench.client.ReplayListener;
+import io.metastore.bench.client.Request;
+import io.metastore.bench.client.Response;
+import io.metastore.bench.client.ResponseCheck;
+import io.metastore.bench.client.WatchListener;
+import io.metastore.bench.client.WatchSpec;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Translates requests into blocking calls on one jetcd client, which is one connection. Thread-safe. */
+final class JetcdConnection implements AutoCloseable {
+    private static final int TIMEOUT_SECONDS = 60;
+
+    private final Client client;
+    private final KV kv;
+    private final RangeStreamStub rangeStream;
+
+    JetcdConnection(String host, int port) {
+        // Two settings differ from jetcd's defaults: calls fail fast without a connection, and responses have no size
+        // limit.
+        client = Client.builder()
+                .endpoints("http://" + host + ":" + port)
+                .waitForReady(false)
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .build();
+        kv = client.getKVClient();
+        rangeStream = new RangeStreamStub(host, port);
+    }
+
+    Response call(Request request, ResponseCheck check) throws CallException, InterruptedException {
+        try {
+            return request instanceof Request.Replay replay ? replay(replay, check) : execute(request, check);
+        } catch (RuntimeException e) {
+            throw new CallException(e);
+        }
+    }
+
+    private Response execute(Request request, ResponseCheck check) throws CallException, InterruptedException {
+        Response response = new Response();
+        if (request instanceof Request.Put put) {
+            response.revision = await(kv.put(bytes(put.key()), bytes(put.value()), option(put)))
+                    .getHeader()
+                    .getRevision();
+        } else if (request instanceof Request.Range range) {
+            merge(await(kv.get(bytes(range.key()), option(range))), check, response);
+        } else if (request instanceof Request.Txn txn) {
+            TxnResponse result = await(kv.txn()
+                    .If(txn.compares().stream().map(JetcdConnection::compare).toArray(Cmp[]::new))
+                    .Then(operations(txn.success()))
+                    .Else(operations(txn.failure()))
+                    .commit());
+            result.getGetResponses().forEach(range -> merge(range, check, response));
+            response.revision = result.getHeader().getRevision();
+            response.succeeded = result.isSucceeded();
+        } else if (request instanceof Request.Delete delete) {
+            response.count =
+                    await(kv.delete(bytes(delete.key()), option(delete))).getDeleted();
+        } else if (request instanceof Request.Compact compact) {
+            await(kv.compact(
+                    compact.revision(),
+                    CompactOption.builder()
+                            .withCompactPhysical(compact.physical())
+                            .build()));
+        } else if (request instanceof Request.Grant grant && grant.id() == 0) {
+            response.leaseId =
+                    await(client.getLeaseClient().grant(grant.ttlSeconds())).getID();
+        } else if (request instanceof Request.Revoke revoke) {
+            await(client.getLeaseClient().revoke(revoke.id()));
+        } else if (request instanceof Request.Lock lock) {
+            response.payload = await(client.getLockClient().lock(bytes(lock.name()), lock.lease()))
+                    .getKey()
+                    .getBytes();
+        } else if (request instanceof Request.RangeStream stream) {
+            rangeStream.read(stream, chunk -> merge(new GetResponse(chunk, ByteSequence.EMPTY), check, response));
+        } else {
+            throw new UnsupportedOperationException("not supported through jetcd: " + request);
+        }
+        return response;
+    }
+
+    private Response replay(Request.Replay replay, ResponseCheck check) throws CallException, InterruptedException {
+        ReplayListener listener = new ReplayListener(replay, check);
+        Runnable cancel = watch(replay.watch(), 0, listener, Runnable::run);
+        try {
+            return await(listener.result());
+        } finally {
+            cancel.run();
+        }
+    }
+
+    /** Creates a watcher, whose listener is called through the executor, and returns the action that cancels it. */
+    Runnable watch(WatchSpec spec, int index, WatchListener listener, Executor executor) {
+        WatchOption.Builder option = WatchOption.builder()
+                .withRevision(spec.startRevision())
+                .withPrevKV(spec.prevKv())
+                .withCreateNotify(true);
+        if (spec.end().length > 0) {
+            option.withRange(bytes(spec.end()));
+        }
+        Watch.Listener adapter = Watch.listener(
+                response -> {
+                    long now = System.nanoTime();
+                    executor.execute(() -> deliver(response, index, listener, now));
+                },
+                error -> executor.execute(() -> listener.onFailure(error.toString())));
+        Watch.Watcher watcher = client.getWatchClient().watch(bytes(spec.key()), option.build(), adapter);
+        return watcher::close;
+    }
+
+    private static void deliver(WatchResponse response, int index, WatchListener listener, long now) {
+        if (response.isCreatedNotify()) {
+            listener.onCreated();
+        }
+        for (WatchEvent event : response.getEvents()) {
+            KeyValueView previous = event.getPrevKV().getVersion() == 0 ? null : new DecodedKeyValue(event.getPrevKV());
+            boolean put = event.getEventType() == WatchEvent.EventType.PUT;
+            listener.onEvent(index, put, new DecodedKeyValue(event.getKeyValue()), previous, now);
+        }
+        if (!response.getEvents().isEmpty()) {
+            listener.onBatchEnd(0);
+        }
+    }
+
+    private static void merge(GetResponse range, ResponseCheck check, Response response) {
+        for (KeyValue found : range.getKvs()) {
+            KeyValueView view = new DecodedKeyValue(found);
+            response.add(view);
+            check.onKeyValue(view);
+        }
+        response.revision = Math.max(response.revision, range.getHeader().getRevision());
+        response.count = Math.max(response.count, range.getCount());
+        response.more |= range.isMore();
+    }
+
+    private static PutOption option(Request.Put put) {
+        return PutOption.builder().withLeaseId(put.lease()).build();
+    }
+
+    private static DeleteOption option(Request.Delete delete) {
+        return delete.end().length == 0
+                ? DeleteOption.DEFAULT
+                : DeleteOption.builder().withRange(bytes(delete.end())).build();
+    }
+
+    private static GetOption option(Request.Range range) {
+        GetOption.Builder option = GetOption.builder().withLimit(range.limit()).withRevision(range.revision());
+        if (range.end().length > 0) {
+            option.withRange(bytes(range.end()));
+        }
+        switch (range.option()) {
+            case NONE -> {}
+            case SERIALIZABLE -> option.withSerializable(true);
+            case KEYS_ONLY -> option.withKeysOnly(true);
+            case COUNT_ONLY -> option.withCountOnly(true);
+            case SORT_BY_KEY -> option.withSortOrder(GetOption.SortOrder.ASCEND);
+            case SORT_BY_MOD_DESCENDING ->
+                option.withSortField(GetOption.SortTarget.MOD).withSortOrder(GetOption.SortOrder.DESCEND);
+        }
+        return option.build();
+    }
+
+    private static Cmp compare(Request.Compare compare) {
+        if (compare.end().length > 0) {
+            throw new UnsupportedOperationException("jetcd cannot compare a range");
+        }
+        ByteSequence key = bytes(compare.key());
+        return switch (compare.condition()) {
+            case VERSION_EQUALS -> new Cmp(key, Cmp.Op.EQUAL, CmpTarget.version(compare.operand()));
+            case VERSION_GREATER -> new Cmp(key, Cmp.Op.GREATER, CmpTarget.version(compare.operand()));
+            case MOD_EQUALS -> new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(compare.operand()));
+        };
+    }
+
+    private static Op[] operations(List<Request> requests) {
+        return requests.stream().map(JetcdConnection::operation).toArray(Op[]::new);
+    }
+
+    private static Op operation(Request request) {
+        if (request instanceof Request.Put put) {
+            return Op.put(bytes(put.key()), bytes(put.value()), option(put));
+        } else if (request instanceof Request.Range range) {
+            return Op.get(bytes(range.key()), option(range));
+        } else if (request instanceof Request.Delete delete) {
+            return Op.delete(bytes(delete.key()), option(delete));
+        }
+        throw new IllegalArgumentException("not a transaction operation: " + request);
+    }
+
+    private static ByteSequence bytes(byte[] source) {
+        return ByteSequence.from(source);
+    }
+
+    private static <T> T await(CompletableFuture<T> call) throws CallException, InterruptedException {
+        try {
+            return call.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (ExecutionException e) {
+            throw new CallException(e.getCause() == null ? e : e.getCause());
+        } catch (TimeoutException e) {
+            throw new CallException(Status.DEADLINE_EXCEEDED
+                    .withDescription("no response within " + TIMEOUT_SECONDS + " s")
+                    .asRuntimeException());
+        }
+    }
+
+    @Override
+    public void close() {
+        rangeStream.close();
+        client.close();
+    }
+}

@@ -1,0 +1,105 @@
+package io.metastore.bench.client.own;
+
+import java.util.Arrays;
+
+/** Walks the fields of one protobuf message in place, and allocates nothing. One thread. */
+final class ProtoCursor {
+    private byte[] bytes = new byte[0];
+    private int at;
+    private int end;
+    private int field;
+    private long number;
+    private int start;
+    private int length;
+
+    ProtoCursor over(byte[] message, int offset, int size) {
+        bytes = message;
+        at = offset;
+        end = offset + size;
+        return this;
+    }
+
+    /** The message inside the field that another cursor stands on. */
+    ProtoCursor into(ProtoCursor outer) {
+        return over(outer.bytes, outer.start, outer.length);
+    }
+
+    /** Moves to the next field; false at the end. */
+    boolean next() {
+        if (at >= end) {
+            return false;
+        }
+        long tag = varint();
+        field = (int) (tag >>> 3);
+        switch ((int) tag & 7) {
+            case 0 -> number = varint();
+            case 1 -> at += Long.BYTES;
+            case 2 -> {
+                length = (int) varint();
+                start = at;
+                at += length;
+            }
+            case 5 -> at += Integer.BYTES;
+            default -> throw new IllegalStateException("wire type " + (tag & 7) + " of field " + field);
+        }
+        if (at > end || length < 0) {
+            throw new IllegalStateException("field " + field + " goes beyond its message");
+        }
+        return true;
+    }
+
+    /** Moves to the next field of that number; false if no more comes. */
+    boolean next(int wanted) {
+        while (next()) {
+            if (field == wanted) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    int field() {
+        return field;
+    }
+
+    /** Of a varint field. */
+    long number() {
+        return number;
+    }
+
+    /** Of a length-delimited field: where its bytes are. */
+    int start() {
+        return start;
+    }
+
+    int length() {
+        return length;
+    }
+
+    /** Returns the array that holds the message. */
+    byte[] bytes() {
+        return bytes;
+    }
+
+    /** Returns a copy of the current length-delimited field. */
+    byte[] copy() {
+        return Arrays.copyOfRange(bytes, start, start + length);
+    }
+
+    /** The first number of the given field in the message, 0 if absent. */
+    long find(int wanted) {
+        return next(wanted) ? number : 0;
+    }
+
+    private long varint() {
+        long value = 0;
+        for (int shift = 0; shift < Long.SIZE; shift += 7) {
+            byte b = bytes[at++];
+            value |= (b & 0x7fL) << shift;
+            if (b >= 0) {
+                return value;
+            }
+        }
+        throw new IllegalStateException("varint of more than ten bytes");
+    }
+}

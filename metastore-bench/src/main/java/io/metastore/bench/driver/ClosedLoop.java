@@ -1,0 +1,32 @@
+package io.metastore.bench.driver;
+
+/** A closed loop: each worker begins its next operation when the last one has ended, up to a number of them. */
+final class ClosedLoop implements Pace {
+    private final WorkerPool pool;
+    private final long operationsPerWorker;
+
+    ClosedLoop(WorkerPool pool, long operationsPerWorker) {
+        this.pool = pool;
+        this.operationsPerWorker = operationsPerWorker;
+    }
+
+    @Override
+    public void start(long nowNanos) {}
+
+    @Override
+    public void free(Worker worker, long nowNanos) {
+        if (worker.begun() < operationsPerWorker) {
+            worker.begin(nowNanos);
+        } else {
+            pool.workerDone();
+        }
+    }
+
+    @Override
+    public long overdue() {
+        return 0;
+    }
+
+    @Override
+    public void stop() {}
+}

@@ -1,0 +1,31 @@
+package io.metastore.bench.driver;
+
+import java.time.Duration;
+import java.util.function.Function;
+
+/**
+ * A timed closed-loop measurement.
+ *
+ * @param lead the duration of the unmeasured load before it
+ */
+public record Window(int inFlight, Duration lead, Duration length) {
+    public Window {
+        if (inFlight < 1 || inFlight > 1_000_000) {
+            throw new IllegalArgumentException("calls in flight must be 1 to 1000000, not " + inFlight);
+        }
+    }
+
+    /** Runs the lead and then the measurement. Errors during the lead count too. */
+    public LoadResult measure(Function<Plan, LoadResult> run) {
+        if (lead.isZero()) {
+            return run.apply(plan(length));
+        }
+        LoadResult first = run.apply(plan(lead));
+        return first.errors() > 0 ? first : run.apply(plan(length));
+    }
+
+    /** Each worker runs at least one operation, however short the time is. */
+    private Plan plan(Duration time) {
+        return new Plan(inFlight, 0, time.plusNanos(1), 0);
+    }
+}

@@ -1,0 +1,26 @@
+package io.metastore.bench.measure;
+
+import java.util.Locale;
+
+/** Numbers as people read them: three or four digits that count. */
+public final class Numbers {
+    private Numbers() {}
+
+    /** Rounds to three decimals. */
+    public static double rounded(double value) {
+        return Math.round(value * 1000) / 1000.0;
+    }
+
+    public static String text(double value) {
+        double size = Math.abs(value);
+        String format = size >= 100 || value == 0 ? "%,.0f" : size >= 10 ? "%.1f" : size >= 0.095 ? "%.2f" : "%.3f";
+        return String.format(Locale.ROOT, format, value);
+    }
+
+    /** The median, with the least and the most if there were several. */
+    public static String text(Spread spread) {
+        return spread.least() == spread.most()
+                ? text(spread.median())
+                : "%s (%s..%s)".formatted(text(spread.median()), text(spread.least()), text(spread.most()));
+    }
+}

@@ -1,0 +1,68 @@
+package io.metastore.bench.runner;
+
+import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.cluster.Cluster;
+import io.metastore.bench.cluster.GcLog;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.measure.ProcessUsage;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server that the rows are measured on; of a cluster the leader.
+ *
+ * @param cluster null: the server was running before, and goes on running
+ * @param process null as well
+ * @param pid 0: unknown
+ */
+public record ServerUnderTest(
+        String name,
+        Endpoint endpoint,
+        long pid,
+        @Nullable Cluster cluster,
+        @Nullable ServerProcess process) {
+    public static ServerUnderTest running(String name, Endpoint endpoint, long pid) {
+        return new ServerUnderTest(name, endpoint, pid, null, null);
+    }
+
+    public static ServerUnderTest leaderOf(Cluster cluster, ServerLauncher launcher) {
+        ServerProcess leader = launcher.leaderOf(cluster);
+        return new ServerUnderTest(leader.program().name(), leader.endpoint(), leader.pid(), cluster, leader);
+    }
+
+    public void freeze() {
+        if (cluster != null) {
+            cluster.freeze();
+        }
+    }
+
+    public void thaw() {
+        if (cluster != null) {
+            cluster.thaw();
+        }
+    }
+
+    public Optional<GcLog> gcLog() {
+        return process == null ? Optional.empty() : Optional.of(process.gcLog());
+    }
+
+    /** What its process has used up to now. */
+    public Map<String, Object> resources() {
+        Map<String, Object> now = new LinkedHashMap<>();
+        if (pid != 0) {
+            ProcessUsage.Memory memory = ProcessUsage.memory(pid);
+            now.put("rss_bytes", memory.residentBytes());
+            now.put("peak_bytes", memory.peakBytes());
+            now.put("cpu_seconds", ProcessUsage.cpuNanos(pid) / 1e9);
+        }
+        gcLog().ifPresent(gc -> {
+            now.put("gc_pauses", gc.pauses());
+            now.put("gc_pause_ms", gc.totalMillis());
+            now.put("gc_longest_ms", gc.longestMillis());
+        });
+        return now;
+    }
+}

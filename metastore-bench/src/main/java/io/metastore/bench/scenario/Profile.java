@@ -1,0 +1,103 @@
+package io.metastore.bench.scenario;
+
+import java.util.List;
+
+/**
+ * How much is measured.
+ *
+ * @param rounds how often a row is measured on each server, in alternation
+ * @param curveRounds the same of the rows that make a curve
+ * @param repeatSeconds for each row, in which those that scatter most are measured again
+ * @param percent of the published number of operations, in workloads that end by number
+ * @param forks of each JMH benchmark; 0: none are run
+ */
+public record Profile(
+        String name,
+        int rounds,
+        int curveRounds,
+        int repeatSeconds,
+        double warmupSeconds,
+        double sustainedSeconds,
+        double mixedSeconds,
+        double singleSeconds,
+        int percent,
+        List<Integer> watchers,
+        List<Integer> clients,
+        List<Integer> valueBytes,
+        int forks,
+        double jmhSeconds) {
+
+    private static final List<Integer> VALUE_BYTES = List.of(100, 1_024, 10_240, 102_400, 1_048_576);
+
+    /** A few seconds: shows that all of it works, and measures nothing. */
+    public static final Profile MOMENT = new Profile(
+            "moment", 1, 1, 0, 0.1, 0.5, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
+
+    public static final Profile QUICK = new Profile(
+            "quick",
+            2,
+            1,
+            0,
+            10,
+            8,
+            2,
+            1,
+            100,
+            List.of(100, 1_000, 10_000),
+            List.of(1, 10, 50, 256, 1_000),
+            VALUE_BYTES,
+            1,
+            1);
+
+    public static final Profile STANDARD = new Profile(
+            "standard",
+            5,
+            5,
+            30,
+            16,
+            5,
+            2,
+            1,
+            100,
+            List.of(100, 1_000, 10_000),
+            List.of(1, 50, 256, 1_000),
+            VALUE_BYTES,
+            1,
+            1);
+
+    public static final Profile FULL = new Profile(
+            "full",
+            5,
+            5,
+            120,
+            30,
+            300,
+            20,
+            4,
+            100,
+            List.of(100, 1_000, 10_000),
+            List.of(1, 4, 10, 50, 100, 256, 1_000),
+            VALUE_BYTES,
+            3,
+            4);
+
+    public Profile {
+        watchers = List.copyOf(watchers);
+        clients = List.copyOf(clients);
+        valueBytes = List.copyOf(valueBytes);
+    }
+
+    /** That share of a published number, at least one. */
+    public int share(int published) {
+        return Math.max(1, published * percent / 100);
+    }
+
+    public static Profile named(String name) {
+        for (Profile profile : List.of(MOMENT, QUICK, STANDARD, FULL)) {
+            if (profile.name.equals(name)) {
+                return profile;
+            }
+        }
+        throw new IllegalArgumentException("no profile " + name);
+    }
+}

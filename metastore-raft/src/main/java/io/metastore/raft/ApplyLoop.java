@@ -182,24 +182,24 @@ final class ApplyLoop extends StateMachineAdapter {
     @Override
     public void onLeaderStart(long newTerm) {
         term = newTerm;
-        changed(Leadership.self(newTerm, self));
+        changed(new Leadership(newTerm, self, true, true));
     }
 
     @Override
     public void onLeaderStop(Status status) {
-        changed(Leadership.of(term, 0));
+        changed(following(0));
     }
 
     @Override
     public void onStartFollowing(LeaderChangeContext context) {
         term = context.getTerm();
-        changed(Leadership.of(term, PeerIds.memberId(context.getLeaderId())));
+        changed(following(PeerIds.memberId(context.getLeaderId())));
     }
 
     @Override
     public void onStopFollowing(LeaderChangeContext context) {
         term = Math.max(term, context.getTerm());
-        changed(Leadership.of(term, 0));
+        changed(following(0));
     }
 
     private void changed(Leadership leadership) {
@@ -217,4 +217,8 @@ final class ApplyLoop extends StateMachineAdapter {
 
     @Override
     public void onShutdown() {}
+
+    private Leadership following(long leaderMemberId) {
+        return new Leadership(term, leaderMemberId, false, false);
+    }
 }

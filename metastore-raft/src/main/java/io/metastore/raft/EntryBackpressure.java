@@ -40,7 +40,7 @@ final class EntryBackpressure {
 
     /** Whether {@link #BUSY} is the answer. One call after the other. */
     boolean refuses(AppendEntriesRequest request) {
-        if (PeerMethods.isHeartbeat(request)) {
+        if (JraftInternals.isHeartbeat(request)) {
             return false;
         }
         try {

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.rpc.RpcRequests;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 
@@ -30,5 +31,10 @@ final class JraftInternals {
 
     static IllegalStateException unsupported(ReflectiveOperationException cause) {
         return new IllegalStateException("this version of jraft-core is not supported: " + cause, cause);
+    }
+
+    /** jraft tells a probe from a heartbeat by data that is there and empty. */
+    static boolean isHeartbeat(RpcRequests.AppendEntriesRequest append) {
+        return append.getEntriesCount() == 0 && !append.hasData();
     }
 }

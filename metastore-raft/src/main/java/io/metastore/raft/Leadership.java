@@ -11,16 +11,6 @@ package io.metastore.raft;
  */
 public record Leadership(long term, long leaderMemberId, boolean self, boolean ready) {
 
-    static final Leadership UNKNOWN = new Leadership(0, 0, false, false);
-
-    static Leadership of(long term, long leaderMemberId) {
-        return new Leadership(term, leaderMemberId, false, false);
-    }
-
-    static Leadership self(long term, long memberId) {
-        return new Leadership(term, memberId, true, true);
-    }
-
     public boolean hasLeader() {
         return leaderMemberId != 0;
     }

@@ -31,7 +31,7 @@ final class PeerCallMeter {
     /** To be called when a call is made; returns what is to be told of its end. */
     InvokeCallback calling(long member, Object request, InvokeCallback callback) {
         if (request instanceof AppendEntriesRequest append) {
-            return PeerMethods.isHeartbeat(append) ? heartbeat(member, append.getTerm(), callback) : callback;
+            return JraftInternals.isHeartbeat(append) ? heartbeat(member, append.getTerm(), callback) : callback;
         }
         return request instanceof InstallSnapshotRequest ? snapshot(member, callback) : callback;
     }

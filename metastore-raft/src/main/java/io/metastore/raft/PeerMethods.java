@@ -153,13 +153,8 @@ final class PeerMethods {
      */
     static boolean goesWithEntries(Message request) {
         return request instanceof RpcRequests.AppendEntriesRequest append
-                ? !isHeartbeat(append)
+                ? !JraftInternals.isHeartbeat(append)
                 : request instanceof RpcRequests.TimeoutNowRequest;
-    }
-
-    /** jraft tells a probe from a heartbeat by data that is there and empty. */
-    static boolean isHeartbeat(RpcRequests.AppendEntriesRequest append) {
-        return append.getEntriesCount() == 0 && !append.hasData();
     }
 
     static @Nullable Method named(String name) {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Rounds of heartbeats to all members. They find what a quorum has agreed on, for reads, and tell it to the others, who learn of it
  * with each heartbeat.
  */
-final class QuorumRounds implements ReadBarrier.Source, CommitNotice.Source {
+final class QuorumRounds implements ReadIndexSource, CommitNotice.Source {
 
     private static final Logger log = LoggerFactory.getLogger(QuorumRounds.class);
 

@@ -9,7 +9,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,24 +29,6 @@ public final class ReadBarrier {
     private static final int MAX_WAITING = 1 << 16;
     /** Short enough for differences of times not to overflow. */
     private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
-
-    /**
-     * What the barrier stands on. Never called with the barrier's lock held: raft takes locks of its own to answer, and tells
-     * outcomes while it holds them.
-     */
-    interface Source {
-
-        /** Whether no one else can have agreed on anything that is not applied here. */
-        boolean passesAtOnce();
-
-        /** Asks a quorum for the committed index; one of the two is told, on any thread, perhaps at once. */
-        void findIndex(LongConsumer found, Consumer<String> failed);
-
-        long appliedIndex();
-
-        /** Whether this member leads, as raft itself knows: the apply thread may hear late that a lead is lost. */
-        boolean leads();
-    }
 
     /** @param ofState whether it has to see what was agreed on before */
     private record Read(Runnable ok, Consumer<RaftException> failed, boolean ofState, long deadlineNanos) {
@@ -84,7 +65,7 @@ public final class ReadBarrier {
         }
     }
 
-    private final Source source;
+    private final ReadIndexSource source;
     private final ScheduledExecutorService timer;
     private final long timeoutNanos;
     private final long roundTimeoutNanos;
@@ -115,7 +96,7 @@ public final class ReadBarrier {
     /** The lowest index that a read waits for: the apply thread looks at no more than this. */
     private volatile long awaited = Long.MAX_VALUE;
 
-    ReadBarrier(Source source, ScheduledExecutorService timer, long timeoutNanos, long roundTimeoutNanos) {
+    ReadBarrier(ReadIndexSource source, ScheduledExecutorService timer, long timeoutNanos, long roundTimeoutNanos) {
         this.source = source;
         this.timer = timer;
         this.timeoutNanos = timeoutNanos;

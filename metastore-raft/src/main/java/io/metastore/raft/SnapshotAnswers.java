@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.google.protobuf.Message;
 import java.util.Map;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * taken; so from the second time on it hears of it later and later. Any thread.
  */
 final class SnapshotAnswers {
+
+    /** The error with which a follower reports that a snapshot file does not match its manifest. */
+    static final RaftError CORRUPT = RaftError.EBADNODE;
 
     private static final long FIRST_PAUSE_MILLIS = 200;
     private static final int MOST_DOUBLINGS = 6;
@@ -47,7 +51,7 @@ final class SnapshotAnswers {
             tell.run();
             return;
         }
-        if (response.getErrorResponse().getErrorCode() == SnapshotFetch.DAMAGED.getNumber()) {
+        if (response.getErrorResponse().getErrorCode() == CORRUPT.getNumber()) {
             onDamage.run();
         }
         long pause = pauseMillis(refusals.merge(member, 1, Integer::sum));

@@ -23,9 +23,6 @@ final class SnapshotFetch extends SnapshotCopier {
 
     private static final Logger log = LoggerFactory.getLogger(SnapshotFetch.class);
 
-    /** What the leader is told when a file of his is not as his manifest has it. */
-    static final RaftError DAMAGED = RaftError.EBADNODE;
-
     private final RemoteSnapshot remote;
     private final SnapshotStorage storage;
     private final FutureTask<Boolean> work = new FutureTask<>(this::fetch, true);
@@ -72,7 +69,10 @@ final class SnapshotFetch extends SnapshotCopier {
             reader = storage.open();
         } catch (UnavailableException e) {
             log.warn("snapshot not received reason={}", e.getMessage());
-            setError(e instanceof DamagedException ? DAMAGED : RaftError.EINTERNAL, "%s", e.getMessage());
+            setError(
+                    e instanceof DamagedException ? SnapshotAnswers.CORRUPT : RaftError.EINTERNAL,
+                    "%s",
+                    e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             setError(RaftError.EINTR, "interrupted");

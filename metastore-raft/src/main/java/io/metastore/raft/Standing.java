@@ -9,7 +9,7 @@ final class Standing {
     private final Fatal fatal;
     private final BooleanSupplier soleVoter;
     private final AtomicBoolean closing = new AtomicBoolean();
-    private volatile Leadership leadership = Leadership.UNKNOWN;
+    private volatile Leadership leadership = new Leadership(0, 0, false, false);
 
     /** Written by the apply thread. */
     private volatile long applied;

@@ -120,7 +120,7 @@ final class TransportRpcClient implements RpcClient {
             seen.told(member, Math.min(last, append.getCommittedIndex()));
             if (append.getEntriesCount() > 0) {
                 heard = noting(seen, member, last, callback);
-            } else if (PeerMethods.isHeartbeat(append)) {
+            } else if (JraftInternals.isHeartbeat(append)) {
                 heard = ReadIndexHeartbeats.guard(callback);
             }
         } else if (request instanceof InstallSnapshotRequest) {

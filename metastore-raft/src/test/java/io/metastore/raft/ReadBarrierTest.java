@@ -25,7 +25,7 @@ class ReadBarrierTest {
     private record Asked(LongConsumer found, Consumer<String> failed) {}
 
     /** Answers rounds when the test says so. */
-    private static final class Quorum implements ReadBarrier.Source {
+    private static final class Quorum implements ReadIndexSource {
 
         final List<Asked> asked = new CopyOnWriteArrayList<>();
         volatile boolean alone;

@@ -60,7 +60,7 @@ class SnapshotAnswersTest {
 
     @Test
     void damageIsTold() {
-        answers.answered(2, answer(false, SnapshotFetch.DAMAGED.getNumber()), () -> {});
+        answers.answered(2, answer(false, SnapshotAnswers.CORRUPT.getNumber()), () -> {});
         assertThat(damaged).isEqualTo(1);
     }
 }

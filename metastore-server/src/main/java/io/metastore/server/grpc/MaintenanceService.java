@@ -62,7 +62,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     MaintenanceService(
             Replica replica,
             ReadGate gate,
-            Services.Pools pools,
+            Executor readers,
+            Executor admin,
+            Executor defrag,
             Headers headers,
             Access access,
             LeaderHandover handover,
@@ -72,9 +74,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         this.raft = replica.raft();
         this.replicator = replica.replicator();
         this.gate = gate;
-        this.readers = pools.readers();
-        this.admin = pools.admin();
-        this.defrag = pools.defrag();
+        this.readers = readers;
+        this.admin = admin;
+        this.defrag = defrag;
         this.headers = headers;
         this.access = access;
         this.quotaBytes = replica.quota().bytes();

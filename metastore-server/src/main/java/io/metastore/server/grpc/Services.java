@@ -203,7 +203,9 @@ public final class Services {
         return new MaintenanceService(
                 parts.replica(),
                 parts.gate(),
-                parts.pools(),
+                parts.pools().readers(),
+                parts.pools().admin(),
+                parts.pools().defrag(),
                 parts.headers(),
                 parts.access(),
                 parts.handover(),

@@ -6,6 +6,39 @@ import com.alipay.sofa.jraft.entity.EnumOutter;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
+import io.metastore.raft.internal.node.ApplyLoop;
+import io.metastore.raft.internal.node.DiskStallWatchdog;
+import io.metastore.raft.internal.node.JraftServices;
+import io.metastore.raft.internal.node.JraftSettings;
+import io.metastore.raft.internal.node.ProposalClosure;
+import io.metastore.raft.internal.node.QuorumRounds;
+import io.metastore.raft.internal.node.Reconfiguration;
+import io.metastore.raft.internal.node.StartChecks;
+import io.metastore.raft.internal.rpc.MemberNodeOptions;
+import io.metastore.raft.internal.rpc.PeerCallMeter;
+import io.metastore.raft.internal.rpc.PeerRequests;
+import io.metastore.raft.internal.runtime.FatalErrors;
+import io.metastore.raft.internal.runtime.NodeStatus;
+import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.runtime.RaftThreads;
+import io.metastore.raft.internal.snapshot.SnapshotCheck;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
+import io.metastore.raft.internal.snapshot.SnapshotTaker;
+import io.metastore.raft.internal.snapshot.SnapshotTrigger;
+import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.storage.JraftLogStorage;
+import io.metastore.raft.internal.storage.Vote;
+import io.metastore.raft.internal.storage.VoteStorage;
+import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
+import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
+import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import io.metastore.raft.internal.workaround.JraftSignal;
+import io.metastore.raft.internal.workaround.JraftThreads;
+import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
+import io.metastore.raft.internal.workaround.PatchedNode;
+import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
 import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
@@ -43,14 +76,14 @@ public final class RaftNode implements AutoCloseable {
     private final RaftConfig config;
     private final ReplicatedStateMachine machine;
     private final RaftObserver observer;
-    private final Fatal fatal;
+    private final FatalErrors fatal;
     private final PeerId self;
     private final PeerProgress progress = new PeerProgress();
     private final DirectoryLock directoryLock;
     private final SegmentedLog segments;
     private final JraftLogStorage logStorage;
     private final RaftThreads threads;
-    private final Standing standing;
+    private final NodeStatus standing;
     private final PeerRequests peerRequests;
     private final AutoCloseable listening;
     private final PatchedNode node;
@@ -58,7 +91,7 @@ public final class RaftNode implements AutoCloseable {
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
     private final SnapshotTrigger snapshots;
-    private final CommitNotice notice;
+    private final CommitIndexBroadcaster notice;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
@@ -129,10 +162,10 @@ public final class RaftNode implements AutoCloseable {
         this.machine = machine;
         this.directoryLock = directoryLock;
         this.segments = segments;
-        fatal = new Fatal(handler, this::failed);
+        fatal = new FatalErrors(handler, this::failed);
         self = PeerIds.of(config.memberId());
         logStorage = new JraftLogStorage(segments, self, fatal);
-        standing = new Standing(fatal, logStorage::isSoleVoter);
+        standing = new NodeStatus(fatal, logStorage::isSoleVoter);
         threads = new RaftThreads(config.memberId(), fatal);
         node = new PatchedNode(config.group(), self);
         reconfiguration = new Reconfiguration(node, standing, config.memberId());
@@ -142,9 +175,9 @@ public final class RaftNode implements AutoCloseable {
                 threads.timer(),
                 config.readTimeout().toNanos(),
                 config.electionTimeout().toNanos());
-        notice = new CommitNotice(rounds, threads.timer());
+        notice = new CommitIndexBroadcaster(rounds, threads.timer());
         progress.tell(notice::taken);
-        SnapshotPace pace = new SnapshotPace(config.snapshotBytesPerSecond(), System::nanoTime);
+        SnapshotRateLimiter pace = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
         snapshotTaker = new SnapshotTaker(node, machine, standing, fatal);
         snapshots = new SnapshotTrigger(
                 threads.snapshot(),
@@ -155,7 +188,12 @@ public final class RaftNode implements AutoCloseable {
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
         peerRequests = new PeerRequests(
-                node, new QuorumOfTwo(node, progress)::decide, threads.names(), pace, threads.timer(), observer);
+                node,
+                new FollowerReadIndexPolicy(node, progress)::decide,
+                threads.names(),
+                pace,
+                threads.timer(),
+                observer);
         listening = config.transport().listen(config.memberId(), peerRequests);
     }
 
@@ -171,7 +209,8 @@ public final class RaftNode implements AutoCloseable {
         };
         SnapshotCheck check = new SnapshotCheck(
                 Directories.snapshot(config.dir()), snapshotTaker.remedy(takeSnapshot, reconfiguration::handOver));
-        SnapshotAnswers answers = new SnapshotAnswers(threads.timer(), () -> threads.onSnapshotThread(check));
+        InstallSnapshotBackoff answers =
+                new InstallSnapshotBackoff(threads.timer(), () -> threads.onSnapshotThread(check));
         MemberNodeOptions options = JraftSettings.nodeOptions(
                 config, new JraftServices(logStorage, vote, files), applyLoop, progress, meter, answers);
         options.setAppendEntriesExecutors(threads.senders());
@@ -180,7 +219,7 @@ public final class RaftNode implements AutoCloseable {
             NodeManager.getInstance().addAddress(self.getEndpoint());
             initialized = node.init(options);
             if (initialized) {
-                everyElectionTimeout(new StalledReplicator(node, threads::onSnapshotThread));
+                everyElectionTimeout(new StalledReplicatorWatchdog(node, threads::onSnapshotThread));
             }
         } catch (RuntimeException e) {
             fatal.report("raft cannot start", e);
@@ -198,9 +237,10 @@ public final class RaftNode implements AutoCloseable {
             throw failure;
         }
         long diskPatience = DISK_PATIENCE * config.electionTimeout().toNanos();
+        everyElectionTimeout(new DiskStallWatchdog(
+                node, standing, segments, diskPatience, reconfiguration::handOver, threads::onOwnThread));
         everyElectionTimeout(
-                new HungDisk(node, standing, segments, diskPatience, reconfiguration::handOver, threads::onOwnThread));
-        everyElectionTimeout(new ForgottenMember(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
+                new MissingReplicatorWatchdog(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
         fatal.started();
     }
 

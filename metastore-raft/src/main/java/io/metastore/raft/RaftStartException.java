@@ -5,7 +5,7 @@ public final class RaftStartException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    RaftStartException(String message) {
+    public RaftStartException(String message) {
         super(message);
     }
 

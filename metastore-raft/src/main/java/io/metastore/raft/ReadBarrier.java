@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import io.metastore.raft.internal.runtime.ReadIndexSource;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

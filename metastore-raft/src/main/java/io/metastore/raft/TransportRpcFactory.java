@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
+import io.metastore.raft.internal.rpc.TransportRpcClient;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the place of Bolt in jraft: calls go through {@link PeerTransport}, and jraft opens no listener. */

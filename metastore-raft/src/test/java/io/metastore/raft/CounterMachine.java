@@ -10,15 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Adds up the numbers in its entries. Lives as long as the test keeps it: like a store that outlives its process. */
-class CounterMachine implements ReplicatedStateMachine {
+public class CounterMachine implements ReplicatedStateMachine {
 
     /** A number to add, and where its proposer waits. */
-    static class Add implements Proposal {
+    public static class Add implements Proposal {
 
         private final ByteBuffer data;
-        final CompletableFuture<Long> sum = new CompletableFuture<>();
+        public final CompletableFuture<Long> sum = new CompletableFuture<>();
 
-        Add(long number) {
+        public Add(long number) {
             this(number, Long.BYTES);
         }
 
@@ -45,7 +45,7 @@ class CounterMachine implements ReplicatedStateMachine {
     volatile long failAt = Long.MAX_VALUE;
     final List<Leadership> leaderships = new ArrayList<>();
 
-    long sum() {
+    public long sum() {
         return sum;
     }
 

@@ -3,6 +3,8 @@ package io.metastore.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.raft.internal.snapshot.SnapshotManifest;
+import io.metastore.raft.internal.storage.Vote;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.core.State;
 import io.metastore.raft.CounterMachine.Add;
+import io.metastore.raft.internal.storage.RecentEntries;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.reflect.Proxy;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import io.metastore.raft.CounterMachine.Add;
+import io.metastore.raft.internal.runtime.PeerIds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,24 +24,24 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 
 /** Members of one group in one JVM, each with a counter that survives its restarts. */
-final class LocalGroup implements AutoCloseable {
+public final class LocalGroup implements AutoCloseable {
 
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    final InProcessNetwork network = new InProcessNetwork();
-    PeerTransport transport = network;
+    public final InProcessNetwork network = new InProcessNetwork();
+    public PeerTransport transport = network;
     LongFunction<RaftObserver> observers = id -> RaftObserver.NONE;
-    final Queue<String> fatal = new ConcurrentLinkedQueue<>();
+    public final Queue<String> fatal = new ConcurrentLinkedQueue<>();
     private final Path dir;
     private final List<Long> ids = new ArrayList<>();
     private final Map<Long, CounterMachine> machines = new TreeMap<>();
     private final Map<Long, RaftNode> nodes = new TreeMap<>();
-    Duration electionTimeout = Duration.ofMillis(500);
+    public Duration electionTimeout = Duration.ofMillis(500);
     long snapshotEvery;
     long acknowledged;
     long unknown;
 
-    LocalGroup(Path dir, int members) {
+    public LocalGroup(Path dir, int members) {
         this.dir = dir;
         for (int id = 1; id <= members; id++) {
             ids.add((long) id);
@@ -48,7 +49,7 @@ final class LocalGroup implements AutoCloseable {
         }
     }
 
-    RaftConfig config(long id) {
+    public RaftConfig config(long id) {
         return RaftConfig.of("local", id, ids, dirOf(id))
                 .withTransport(transport)
                 .withSegmentBytes(256 << 10)
@@ -62,7 +63,7 @@ final class LocalGroup implements AutoCloseable {
         return dir.resolve("member" + id);
     }
 
-    LocalGroup startAll() throws RaftStartException {
+    public LocalGroup startAll() throws RaftStartException {
         for (long id : machines.keySet()) {
             start(id);
         }
@@ -80,7 +81,7 @@ final class LocalGroup implements AutoCloseable {
         nodes.remove(id).close();
     }
 
-    CounterMachine machine(long id) {
+    public CounterMachine machine(long id) {
         return machines.get(id);
     }
 
@@ -89,11 +90,11 @@ final class LocalGroup implements AutoCloseable {
     }
 
     /** Has a member that does not run yet keep its state in this machine. */
-    void run(long id, CounterMachine machine) {
+    public void run(long id, CounterMachine machine) {
         machines.put(id, machine);
     }
 
-    RaftNode node(long id) {
+    public RaftNode node(long id) {
         return nodes.get(id);
     }
 
@@ -116,7 +117,7 @@ final class LocalGroup implements AutoCloseable {
     }
 
     /** The running member that leads and that all others follow. */
-    long awaitLeader() {
+    public long awaitLeader() {
         long[] leader = new long[1];
         eventually("a leader that all follow", () -> {
             List<Long> leaders = nodes.values().stream()
@@ -130,7 +131,7 @@ final class LocalGroup implements AutoCloseable {
         return leader[0];
     }
 
-    long awaitFollower() {
+    public long awaitFollower() {
         long leader = awaitLeader();
         return nodes.keySet().stream().filter(id -> id != leader).findFirst().orElseThrow();
     }
@@ -174,7 +175,7 @@ final class LocalGroup implements AutoCloseable {
     }
 
     /** Waits until all running members hold the same: all that was acknowledged, once, and nothing that never was. */
-    void awaitAgreement() throws Exception {
+    public void awaitAgreement() throws Exception {
         addMany(1);
         eventually("agreement", () -> {
             List<Long> sums = nodes.keySet().stream()
@@ -187,13 +188,13 @@ final class LocalGroup implements AutoCloseable {
     }
 
     /** The sum as a linearizable read at {@code member} sees it. */
-    CompletableFuture<Long> read(long member) {
+    public CompletableFuture<Long> read(long member) {
         CompletableFuture<Long> sum = new CompletableFuture<>();
         node(member).reads().pass(() -> sum.complete(machine(member).sum()), sum::completeExceptionally);
         return sum;
     }
 
-    static void eventually(String what, BooleanSupplier condition) {
+    public static void eventually(String what, BooleanSupplier condition) {
         long deadline = System.nanoTime() + PATIENCE_NANOS;
         while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime()).as("not in time: " + what).isLessThan(deadline);

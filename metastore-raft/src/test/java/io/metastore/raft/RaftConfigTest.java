@@ -6,6 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
+import io.metastore.raft.internal.node.JraftServices;
+import io.metastore.raft.internal.node.JraftSettings;
+import io.metastore.raft.internal.rpc.MemberNodeOptions;
+import io.metastore.raft.internal.rpc.PeerCallMeter;
+import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +36,7 @@ class RaftConfigTest {
                 },
                 new PeerProgress(),
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
-                new SnapshotAnswers(new ScheduledThreadPoolExecutor(1), () -> {}));
+                new InstallSnapshotBackoff(new ScheduledThreadPoolExecutor(1), () -> {}));
     }
 
     @Test

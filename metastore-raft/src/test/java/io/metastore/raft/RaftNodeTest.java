@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.raft.CounterMachine.Add;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import io.metastore.raft.internal.storage.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

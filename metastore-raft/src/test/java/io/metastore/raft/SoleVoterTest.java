@@ -3,6 +3,9 @@ package io.metastore.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.storage.Vote;
 import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;

@@ -5,11 +5,11 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /** Gives each call between members to a test, which passes it on, fails it or keeps it. */
-final class Wiretap implements PeerTransport {
+public final class Wiretap implements PeerTransport {
 
-    record Call(long from, long to, String method, ByteString body, Reply reply, Consumer<Reply> wire) {
+    public record Call(long from, long to, String method, ByteString body, Reply reply, Consumer<Reply> wire) {
 
-        void passOn() {
+        public void passOn() {
             wire.accept(reply);
         }
 
@@ -23,7 +23,7 @@ final class Wiretap implements PeerTransport {
     private final Consumer<Call> listener;
 
     /** @param listener told on the thread that calls; must not block */
-    Wiretap(PeerTransport wires, Consumer<Call> listener) {
+    public Wiretap(PeerTransport wires, Consumer<Call> listener) {
         this.wires = wires;
         this.listener = listener;
     }

@@ -1,6 +1,7 @@
 package io.metastore.server;
 
 import io.metastore.raft.FatalHandler;
+import io.metastore.server.cli.Commands;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.logging.Fatal;

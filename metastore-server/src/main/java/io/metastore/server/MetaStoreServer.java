@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.ManagedChannel;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.raft.FatalHandler;
+import io.metastore.server.bootstrap.RunningMember;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;

@@ -19,6 +19,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.bootstrap.RunningMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;

@@ -18,6 +18,7 @@ import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
+import io.metastore.server.bootstrap.Closer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.process.Eventually;

@@ -3,8 +3,8 @@ package io.metastore.server.cluster;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.SamePlaces;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.UrlEquivalence;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
@@ -207,7 +207,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     private static Optional<Member> find(List<URI> peerUrls, MembersResponse cluster) {
         return cluster.getMembersList().stream()
                 .map(Member::fromProto)
-                .filter(member -> SamePlaces.are(ClusterPeers.urls(member), peerUrls))
+                .filter(member -> UrlEquivalence.are(ClusterPeers.urls(member), peerUrls))
                 .findFirst();
     }
 

@@ -54,7 +54,7 @@ public final class ClusterPeers {
             String threadPrefix,
             ScheduledExecutorService timer,
             Runnable onRemoved,
-            FormerLife formerLife)
+            DataLossDetector formerLife)
             throws IOException {
         long self = bootstrap.identity().memberId();
         List<Listener> listeners = config.peers().listeners();
@@ -133,7 +133,7 @@ public final class ClusterPeers {
         }
     }
 
-    private record View(long clusterId, MemberStore store, FormerLife formerLife) implements ClusterView {
+    private record View(long clusterId, MemberStore store, DataLossDetector formerLife) implements ClusterView {
 
         @Override
         public boolean wasRemoved(long member) {

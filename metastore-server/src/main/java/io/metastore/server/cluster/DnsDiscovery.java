@@ -3,7 +3,7 @@ package io.metastore.server.cluster;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.DiscoverySrv;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.SamePlaces;
+import io.metastore.server.config.UrlEquivalence;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,7 +61,7 @@ final class DnsDiscovery {
         LOG.info("members found in DNS domain={} members={} failures={}", where.domain(), found, failures);
         Map<String, List<URI>> members = new LinkedHashMap<>();
         InitialCluster.of(String.join(",", found), token).peerUrlsByName().forEach((place, urls) -> {
-            boolean isSelf = ownUrls.stream().anyMatch(own -> SamePlaces.are(List.of(own), urls));
+            boolean isSelf = ownUrls.stream().anyMatch(own -> UrlEquivalence.are(List.of(own), urls));
             members.computeIfAbsent(isSelf ? name : place, first -> new ArrayList<>())
                     .addAll(urls);
         });

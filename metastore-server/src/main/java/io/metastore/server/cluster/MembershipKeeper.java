@@ -48,7 +48,7 @@ public final class MembershipKeeper {
             return;
         }
         RaftMembers now = raft.members();
-        RaftMembers next = RaftSteps.next(
+        RaftMembers next = ConfChangePlanner.next(
                 leadership.leaderMemberId(), now, members.members(), members.removed(), this::hasCaughtUp);
         if (next.equals(now)) {
             return;

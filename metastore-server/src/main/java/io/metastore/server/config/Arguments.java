@@ -81,7 +81,7 @@ public final class Arguments {
     }
 
     private void set(String name, FlagKind kind, String value) throws UsageException {
-        if (OldSpellings.LEGACY.contains(name)) {
+        if (DeprecatedFlags.LEGACY.contains(name)) {
             settings.set(name, value);
             return;
         }

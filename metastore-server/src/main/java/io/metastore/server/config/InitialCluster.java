@@ -65,7 +65,7 @@ public record InitialCluster(Map<String, List<URI>> peerUrlsByName, String token
      */
     public List<URI> requireFounder(String name, List<URI> advertised) throws ConfigException {
         List<URI> urls = requireMember(name);
-        if (SamePlaces.are(urls, advertised)) {
+        if (UrlEquivalence.are(urls, advertised)) {
             return urls;
         }
         for (URI url : urls) {

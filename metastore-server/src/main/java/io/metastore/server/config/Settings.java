@@ -17,11 +17,11 @@ final class Settings {
         if (flag.isPresent()) {
             return flag.map(Flag::kind);
         }
-        return OldSpellings.of(name).map(meaning -> {
-            if (meaning instanceof OldSpellings.Meaning.Renamed renamed) {
+        return DeprecatedFlags.of(name).map(meaning -> {
+            if (meaning instanceof DeprecatedFlags.Meaning.Renamed renamed) {
                 return renamed.flag().kind();
             }
-            return meaning instanceof OldSpellings.Meaning.Ignored ignored ? ignored.kind() : FlagKind.BOOL;
+            return meaning instanceof DeprecatedFlags.Meaning.Ignored ignored ? ignored.kind() : FlagKind.BOOL;
         });
     }
 
@@ -36,12 +36,12 @@ final class Settings {
             values.put(flag.get(), flag.get().kind().plain(value));
             return;
         }
-        OldSpellings.Meaning meaning = OldSpellings.of(name).orElseThrow();
-        if (meaning instanceof OldSpellings.Meaning.Renamed renamed) {
+        DeprecatedFlags.Meaning meaning = DeprecatedFlags.of(name).orElseThrow();
+        if (meaning instanceof DeprecatedFlags.Meaning.Renamed renamed) {
             warnings.add("--%s was renamed to --%s in etcd 3.6"
                     .formatted(name, renamed.flag().flagName()));
             values.put(renamed.flag(), renamed.flag().kind().plain(value));
-        } else if (meaning instanceof OldSpellings.Meaning.Gated gated) {
+        } else if (meaning instanceof DeprecatedFlags.Meaning.Gated gated) {
             String gate = gated.gate().gateName() + "=" + value;
             warnings.add("--%s was replaced by --feature-gates=%s in etcd 3.6".formatted(name, gate));
             addGates(gate);

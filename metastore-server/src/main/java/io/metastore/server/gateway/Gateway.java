@@ -22,7 +22,7 @@ public final class Gateway {
      * @param bodies for all of these together
      * @param memory for large answers
      */
-    record Parts(Channel member, int maxMessageBytes, int maxBodyBytes, BodyMemory bodies, AnswerMemory memory) {}
+    record Parts(Channel member, int maxMessageBytes, int maxBodyBytes, BodyMemory bodies, ResponseMemory memory) {}
 
     /**
      * A gateway to a member.
@@ -40,7 +40,7 @@ public final class Gateway {
                 maxMessageBytes,
                 maxBodyBytes,
                 new BodyMemory(Math.max(2L * maxBodyBytes, answerBytes / 2)),
-                new AnswerMemory(answerBytes));
+                new ResponseMemory(answerBytes));
     }
 
     /** Serves the requests of one HTTP/1 connection below {@code /v3/}, and lets all others pass. */

@@ -7,7 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.gateway.Routes.Route;
-import io.metastore.server.grpc.Replies;
+import io.metastore.server.grpc.wire.GrpcErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -43,7 +43,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private final Gateway.Parts parts;
     private final Route route;
     private final CallHeaders headers;
-    private final AnswerSink sink;
+    private final ResponseSink sink;
     private final Executor loop;
     private final JsonValues requests = new JsonValues();
     /** What {@link BodyMemory} has noted for them. */
@@ -56,10 +56,10 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private boolean readingStopped;
     private boolean answerWanted;
     // Of a method with one answer: written before the call's end is told.
-    private volatile AnswerMemory.@Nullable Held answer;
+    private volatile ResponseMemory.@Nullable Held answer;
     private volatile Status noAnswer = Status.INTERNAL.withDescription("no answer");
 
-    GatewayCall(Gateway.Parts parts, Route route, CallHeaders headers, AnswerSink sink, Executor loop) {
+    GatewayCall(Gateway.Parts parts, Route route, CallHeaders headers, ResponseSink sink, Executor loop) {
         this.parts = parts;
         this.route = route;
         this.headers = headers;
@@ -256,7 +256,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         try {
             answer = parts.memory().read(bytes, route.answers());
         } catch (IOException | RuntimeException refused) {
-            noAnswer = Replies.statusOf(refused);
+            noAnswer = GrpcErrors.statusOf(refused);
         }
     }
 
@@ -295,7 +295,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     }
 
     private void ended(Status status) {
-        AnswerMemory.Held whole = answer;
+        ResponseMemory.Held whole = answer;
         answer = null; // the connection may stay open for long
         if (whole != null && (state != State.CALLING || !status.isOk())) {
             parts.memory().give(whole.bytes());
@@ -317,7 +317,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         }
     }
 
-    private void sendWhole(AnswerMemory.Held whole) {
+    private void sendWhole(ResponseMemory.Held whole) {
         long bytes = whole.bytes();
         ByteBuf json = Unpooled.EMPTY_BUFFER;
         try {
@@ -358,7 +358,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     }
 
     /** Answers with a failure and nothing else. */
-    static void refuse(Status status, AnswerSink sink, ByteBuf json) {
+    static void refuse(Status status, ResponseSink sink, ByteBuf json) {
         HttpStatus.write(status, json, false);
         sink.whole(
                 HttpStatus.of(status.getCode()),

@@ -26,7 +26,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private final Gateway.Parts parts;
     private boolean passing;
     private @Nullable GatewayCall call;
-    private @Nullable HttpAnswer answer;
+    private @Nullable HttpResponseWriter answer;
     private @Nullable Status refusal;
     /** A form's body was read in search of parameters. */
     private boolean bodyless;
@@ -75,7 +75,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         if (HttpUtil.is100ContinueExpected(request)) {
             context.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
         }
-        HttpAnswer newAnswer = new HttpAnswer(context, request);
+        HttpResponseWriter newAnswer = new HttpResponseWriter(context, request);
         answer = newAnswer;
         Route route = Routes.ofEtcd().at(pathOf(request));
         String override = CallHeaders.methodOverride(request.headers());

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * tmc/grpc-websocket-proxy). A token comes in the protocol, {@code Bearer, <token>}, or in the cookie {@code token}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
-final class WebSocketCalls extends ChannelInboundHandlerAdapter implements AnswerSink {
+final class WebSocketCalls extends ChannelInboundHandlerAdapter implements ResponseSink {
     private static final String BEARER = "Bearer";
 
     private final Gateway.Parts parts;
@@ -65,7 +65,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Answe
             return;
         }
         if (!isHandshake(request)) {
-            HttpAnswer refusal = new HttpAnswer(http, request);
+            HttpResponseWriter refusal = new HttpResponseWriter(http, request);
             GatewayCall.refuse(
                     Status.INVALID_ARGUMENT.withDescription("not a WebSocket handshake"), refusal, refusal.buffer(128));
             return;

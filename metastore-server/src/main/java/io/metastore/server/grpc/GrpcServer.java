@@ -9,15 +9,15 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
-import io.metastore.server.door.AddressBudget;
-import io.metastore.server.door.AddressLimit;
-import io.metastore.server.door.ConnectionLimit;
-import io.metastore.server.door.ConnectionShare;
-import io.metastore.server.door.FirstBytes;
-import io.metastore.server.door.GrpcNegotiation;
-import io.metastore.server.door.RejectedConnections;
 import io.metastore.server.replication.LoopContext;
 import io.metastore.server.tls.ServerTls;
+import io.metastore.server.transport.AddressBudget;
+import io.metastore.server.transport.AddressLimit;
+import io.metastore.server.transport.ConnectionLimit;
+import io.metastore.server.transport.FileDescriptorQuota;
+import io.metastore.server.transport.GrpcNegotiation;
+import io.metastore.server.transport.ProtocolDetector;
+import io.metastore.server.transport.RejectedConnections;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -110,7 +110,7 @@ public final class GrpcServer implements AutoCloseable {
             return new Settings(
                     threadPrefix + "metrics-",
                     listeners,
-                    ConnectionShare.METRICS.connections(),
+                    FileDescriptorQuota.METRICS.connections(),
                     maxConnectionsPerAddress,
                     inProcessName,
                     1,
@@ -129,7 +129,7 @@ public final class GrpcServer implements AutoCloseable {
      * @param http for listeners of clients
      * @param metrics for listeners of metrics
      */
-    public record Front(@Nullable ServerTls tls, FirstBytes.Http http, FirstBytes.Http metrics) {}
+    public record Front(@Nullable ServerTls tls, ProtocolDetector.Http http, ProtocolDetector.Http metrics) {}
 
     /**
      * Binds and serves.
@@ -167,7 +167,7 @@ public final class GrpcServer implements AutoCloseable {
         try {
             List<SocketAddress> bound = new ArrayList<>();
             for (Listener listen : settings.listen()) {
-                FirstBytes.Offer offer = offer(listen, front, rejected);
+                ProtocolDetector.Offer offer = offer(listen, front, rejected);
                 ListenSocket socket = ListenSocket.of(listen.address(), epoll);
                 socket.free();
                 if (!listen.traffic().hasGrpc()) {
@@ -194,7 +194,7 @@ public final class GrpcServer implements AutoCloseable {
             Settings settings,
             ListenSocket socket,
             List<ServerServiceDefinition> services,
-            FirstBytes.Offer offer,
+            ProtocolDetector.Offer offer,
             Sockets sockets) {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
                         socket.address(),
@@ -202,7 +202,8 @@ public final class GrpcServer implements AutoCloseable {
                 .bossEventLoopGroup(sockets.acceptLoop)
                 .workerEventLoopGroup(sockets.loops)
                 .channelFactory(sockets.channels(socket))
-                // FirstBytes has deadlines of its own; a connection that turns out to be HTTP never is ready for gRPC.
+                // ProtocolDetector has deadlines of its own; a connection that turns out to be HTTP never is ready for
+                // gRPC.
                 .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
                 .directExecutor()
                 .decompressorRegistry(DECOMPRESSORS)
@@ -237,16 +238,16 @@ public final class GrpcServer implements AutoCloseable {
         return time.isZero() ? Long.MAX_VALUE : time.toNanos();
     }
 
-    private static FirstBytes.Offer offer(Listener listen, Front front, RejectedConnections rejected) {
-        FirstBytes.@Nullable Http http = null;
+    private static ProtocolDetector.Offer offer(Listener listen, Front front, RejectedConnections rejected) {
+        ProtocolDetector.@Nullable Http http = null;
         if (listen.traffic().hasHttp()) {
             http = listen.traffic() == Listener.Traffic.METRICS ? front.metrics() : front.http();
         }
-        return new FirstBytes.Offer(listen.plain(), listen.tls() ? front.tls() : null, http, rejected);
+        return new ProtocolDetector.Offer(listen.plain(), listen.tls() ? front.tls() : null, http, rejected);
     }
 
-    private static Channel httpPort(Settings settings, ListenSocket socket, FirstBytes.Offer offer, Sockets sockets)
-            throws IOException {
+    private static Channel httpPort(
+            Settings settings, ListenSocket socket, ProtocolDetector.Offer offer, Sockets sockets) throws IOException {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(sockets.acceptLoop, sockets.loops)
                 .channelFactory(sockets.channels(socket))
@@ -254,7 +255,7 @@ public final class GrpcServer implements AutoCloseable {
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        channel.pipeline().addLast(new FirstBytes(offer, null));
+                        channel.pipeline().addLast(new ProtocolDetector(offer, null));
                     }
                 });
         if (socket.isPort()) {

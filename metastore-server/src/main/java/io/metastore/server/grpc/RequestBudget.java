@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
-import io.metastore.server.door.AddressBudget;
+import io.metastore.server.transport.AddressBudget;
 
 /**
  * Memory for requests, from their first bytes until their calls have ended, of all connections together: gRPC takes in what is

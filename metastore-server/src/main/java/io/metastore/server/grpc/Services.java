@@ -9,17 +9,42 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.metastore.server.auth.Passwords;
 import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.auth.Tokens;
-import io.metastore.server.cluster.LeaderHandover;
+import io.metastore.server.cluster.LeadershipTransfer;
 import io.metastore.server.cluster.Membership;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.SpaceAlarm;
+import io.metastore.server.diagnostics.sampling.Traffic;
+import io.metastore.server.diagnostics.slowlog.SlowCalls;
+import io.metastore.server.grpc.admin.ClusterService;
+import io.metastore.server.grpc.admin.Downgrades;
+import io.metastore.server.grpc.admin.HealthService;
+import io.metastore.server.grpc.admin.MaintenanceService;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.auth.AccessCheck;
+import io.metastore.server.grpc.auth.AccessRule;
+import io.metastore.server.grpc.auth.AuthService;
+import io.metastore.server.grpc.auth.LoginBackoff;
+import io.metastore.server.grpc.concurrency.ElectionService;
+import io.metastore.server.grpc.concurrency.LockService;
+import io.metastore.server.grpc.interceptor.AuditInterceptor;
+import io.metastore.server.grpc.interceptor.Auditor;
+import io.metastore.server.grpc.interceptor.CallChecks;
+import io.metastore.server.grpc.interceptor.LeaderMonitor;
+import io.metastore.server.grpc.interceptor.MetricsInterceptor;
+import io.metastore.server.grpc.interceptor.ReceiveLimit;
+import io.metastore.server.grpc.interceptor.TokenWait;
+import io.metastore.server.grpc.kv.KvService;
+import io.metastore.server.grpc.kv.RangeStreamCalls;
+import io.metastore.server.grpc.kv.ReadCalls;
+import io.metastore.server.grpc.kv.UnaryCalls;
+import io.metastore.server.grpc.lease.LeaseService;
+import io.metastore.server.grpc.wire.ResponseBudget;
+import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.LeaseAuthority;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
-import io.metastore.server.slow.SlowCalls;
-import io.metastore.server.traffic.Traffic;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.state.LeaseBound;
 import io.metastore.storage.state.StateMachine;
@@ -72,7 +97,7 @@ public final class Services {
             Replica replica,
             ReadGate gate,
             Pools pools,
-            Headers headers,
+            ResponseHeaders headers,
             SpaceAlarm space,
             LeaseAuthority leases,
             ExpiryQueue expiry,
@@ -82,7 +107,7 @@ public final class Services {
             Passwords passwords,
             Channel self,
             Membership membership,
-            LeaderHandover handover,
+            LeadershipTransfer handover,
             BooleanSupplier learner,
             LeaderMonitor leader,
             long answerBytes,
@@ -96,13 +121,14 @@ public final class Services {
     public static List<ServerServiceDefinition> of(Parts parts, List<ServerServiceDefinition> others) {
         CallMetrics calls = parts.observers().calls();
         Auditor audit = parts.observers().audit();
-        CountedCalls counted = new CountedCalls(calls, parts.observers().slow());
+        MetricsInterceptor counted =
+                new MetricsInterceptor(calls, parts.observers().slow());
         CallChecks checks = new CallChecks(parts.learner(), parts.leader(), maxMessageBytes(parts.config()));
         ReceiveLimit limit = new ReceiveLimit(checks);
         // The last interceptor is called first.
         ServerInterceptor[] outer = audit == null
                 ? new ServerInterceptor[] {limit, counted}
-                : new ServerInterceptor[] {limit, new AuditedCalls(audit), counted};
+                : new ServerInterceptor[] {limit, new AuditInterceptor(audit), counted};
         AccessCheck access = new AccessCheck(parts.access(), false);
         AccessCheck accessWithCredentials = new AccessCheck(parts.access(), true);
 
@@ -128,8 +154,8 @@ public final class Services {
             services.replaceAll(service -> ServerInterceptors.intercept(service, wait));
         }
         services.forEach(Services::requireRules);
-        services.forEach(service ->
-                service.getMethods().forEach(method -> CountedCalls.counters(calls, method.getMethodDescriptor())));
+        services.forEach(service -> service.getMethods()
+                .forEach(method -> MetricsInterceptor.counters(calls, method.getMethodDescriptor())));
         return services;
     }
 
@@ -138,7 +164,7 @@ public final class Services {
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
         Executor readers = parts.pools().readers();
-        ReplyBudget budget = new ReplyBudget(parts.answerBytes());
+        ResponseBudget budget = new ResponseBudget(parts.answerBytes());
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),

@@ -1,7 +1,7 @@
 package io.metastore.server.http;
 
 import io.metastore.server.config.HttpAccess;
-import io.metastore.server.door.FirstBytes;
+import io.metastore.server.transport.ProtocolDetector;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The plain HTTP side of a port: what requests pass on their way to the gateway, or to the {@link RequestHandler}. */
-public final class HttpEndpoint implements FirstBytes.Http {
+public final class HttpEndpoint implements ProtocolDetector.Http {
     private static final int MAX_BODY_BYTES = 2 << 20;
     private static final int MAX_HEADER_BYTES = 16 << 10;
     private static final int MAX_LINE_BYTES = 4 << 10;

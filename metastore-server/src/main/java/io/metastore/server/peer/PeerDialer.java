@@ -2,7 +2,7 @@ package io.metastore.server.peer;
 
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.server.config.HostPort;
-import io.metastore.server.tls.ClientTls;
+import io.metastore.server.tls.PeerClientTls;
 import java.net.URI;
 
 /**
@@ -10,9 +10,9 @@ import java.net.URI;
  * are when it is made, and verifies that of the other side against the host of the URL.
  */
 public final class PeerDialer {
-    private final ClientTls tls;
+    private final PeerClientTls tls;
 
-    public PeerDialer(ClientTls tls) {
+    public PeerDialer(PeerClientTls tls) {
         this.tls = tls;
     }
 

@@ -16,12 +16,12 @@ import io.metastore.api.peer.PeerCall;
 import io.metastore.api.peer.PeerGrpc;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
-import io.metastore.server.door.ConnectionLimit;
-import io.metastore.server.door.ConnectionShare;
-import io.metastore.server.door.FirstBytes;
-import io.metastore.server.door.GrpcNegotiation;
-import io.metastore.server.door.RejectedConnections;
 import io.metastore.server.tls.ServerTls;
+import io.metastore.server.transport.ConnectionLimit;
+import io.metastore.server.transport.FileDescriptorQuota;
+import io.metastore.server.transport.GrpcNegotiation;
+import io.metastore.server.transport.ProtocolDetector;
+import io.metastore.server.transport.RejectedConnections;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ServerChannel;
 import java.io.IOException;
@@ -103,14 +103,14 @@ final class PeerListener implements AutoCloseable {
     void listen(List<Listener> listeners, @Nullable ServerTls tls, PeerLoops loops, int maxMessageBytes)
             throws IOException {
         RejectedConnections rejected = new RejectedConnections("peer");
-        ConnectionLimit limit = new ConnectionLimit(ConnectionShare.PEERS.connections());
+        ConnectionLimit limit = new ConnectionLimit(FileDescriptorQuota.PEERS.connections());
         try {
             for (Listener listener : listeners) {
-                FirstBytes.Offer offer =
-                        new FirstBytes.Offer(listener.plain(), listener.tls() ? tls : null, null, rejected);
+                ProtocolDetector.Offer offer =
+                        new ProtocolDetector.Offer(listener.plain(), listener.tls() ? tls : null, null, rejected);
                 servers.add(NettyServerBuilder.forAddress(
                                 listener.address(), InternalNettyServerCredentials.create(new GrpcNegotiation(offer)))
-                        // FirstBytes has deadlines of its own.
+                        // ProtocolDetector has deadlines of its own.
                         .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
                         .bossEventLoopGroup(loops.inbound())
                         .workerEventLoopGroup(loops.inbound())

@@ -32,7 +32,7 @@ public final class ProposalService implements PeerNetwork.Handler {
      * @param maxRequestBytes the size limit of client requests
      */
     public static void register(RaftNode raft, PeerNetwork peers, int maxRequestBytes) {
-        peers.handle(METHOD, new ProposalService(raft, Replicator.maxEntryBytes(maxRequestBytes)));
+        peers.handle(METHOD, new ProposalService(raft, Proposer.maxEntryBytes(maxRequestBytes)));
     }
 
     /**

@@ -11,7 +11,7 @@ import io.metastore.server.metrics.AllKindsOfCalls;
 import io.metastore.server.metrics.EtcdMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.Scrape;
-import io.metastore.server.monitoring.RaftMetrics;
+import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Path;
 import java.util.Map;

@@ -6,7 +6,7 @@ import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
-import io.metastore.server.stats.StatsCommand;
+import io.metastore.server.diagnostics.stats.StatsCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;

@@ -57,7 +57,7 @@ class BodyMemoryTest {
 
     /** Two of the requests fit. */
     private final Gateway.Parts parts =
-            new Gateway.Parts(SILENT, 1_000 * KIB, 1_000 * KIB, new BodyMemory(250 * KIB), new AnswerMemory(0));
+            new Gateway.Parts(SILENT, 1_000 * KIB, 1_000 * KIB, new BodyMemory(250 * KIB), new ResponseMemory(0));
 
     /** A connection on which the end of a request of 100 KiB is missing. */
     private EmbeddedChannel begin() {

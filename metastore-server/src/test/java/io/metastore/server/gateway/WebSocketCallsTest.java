@@ -14,7 +14,7 @@ class WebSocketCallsTest {
     private final ManagedChannel nobody =
             InProcessChannelBuilder.forName("nobody").build();
     private final EmbeddedChannel connection = new EmbeddedChannel(
-            new WebSocketCalls(new Gateway.Parts(nobody, 1, 1, new BodyMemory(0), new AnswerMemory(0))));
+            new WebSocketCalls(new Gateway.Parts(nobody, 1, 1, new BodyMemory(0), new ResponseMemory(0))));
 
     @AfterEach
     void close() {

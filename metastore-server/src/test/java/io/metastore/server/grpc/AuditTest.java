@@ -36,6 +36,7 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.grpc.auth.AuthFixture;
 import io.metastore.server.http.RawHttp;
 import io.metastore.server.metrics.Scrape;
 import io.metastore.server.process.Eventually;

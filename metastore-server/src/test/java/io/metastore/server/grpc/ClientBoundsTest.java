@@ -1,7 +1,7 @@
 package io.metastore.server.grpc;
 
-import static io.metastore.server.grpc.AuthFixture.ROOT_PASSWORD;
-import static io.metastore.server.grpc.AuthFixture.failure;
+import static io.metastore.server.grpc.auth.AuthFixture.ROOT_PASSWORD;
+import static io.metastore.server.grpc.auth.AuthFixture.failure;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
@@ -15,6 +15,7 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.grpc.auth.AuthFixture;
 import io.metastore.server.process.Eventually;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /** A member in this JVM, with a channel to it. */
-final class EmbeddedMember implements AutoCloseable {
+public final class EmbeddedMember implements AutoCloseable {
     private final MetaStoreServer server;
     private final ManagedChannel channel;
 
@@ -18,29 +18,30 @@ final class EmbeddedMember implements AutoCloseable {
         this.channel = server.channel();
     }
 
-    static EmbeddedMember start(Path directory, StorageEngine engine) throws Exception {
+    public static EmbeddedMember start(Path directory, StorageEngine engine) throws Exception {
         return start(directory, engine, Map.of());
     }
 
-    static EmbeddedMember start(Path directory, StorageEngine engine, Map<Flag, String> options) throws Exception {
+    public static EmbeddedMember start(Path directory, StorageEngine engine, Map<Flag, String> options)
+            throws Exception {
         MetaStoreServer.Builder builder =
                 MetaStoreServer.builder().dataDir(directory).engine(engine);
         options.forEach(builder::option);
         return new EmbeddedMember(builder.build().start());
     }
 
-    ManagedChannel channel() {
+    public ManagedChannel channel() {
         return channel;
     }
 
     /** A channel over the loopback device, as other programs have it. The caller shuts it down. */
-    ManagedChannel connect() {
+    public ManagedChannel connect() {
         return NettyChannelBuilder.forTarget(server.clientEndpoints().get(0))
                 .usePlaintext()
                 .build();
     }
 
-    MetaStoreServer server() {
+    public MetaStoreServer server() {
         return server;
     }
 

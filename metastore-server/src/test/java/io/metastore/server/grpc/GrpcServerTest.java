@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
-import io.metastore.server.door.FirstBytes;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.transport.ProtocolDetector;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelOption;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class GrpcServerTest {
     private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
 
-    private final FirstBytes.Http http = new FirstBytes.Http() {
+    private final ProtocolDetector.Http http = new ProtocolDetector.Http() {
         @Override
         public void http1(Channel channel) {
             accepted.complete(channel);

@@ -7,6 +7,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.metastore.server.grpc.auth.AccessRuleTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

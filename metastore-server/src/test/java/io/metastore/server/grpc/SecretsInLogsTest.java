@@ -8,6 +8,7 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.LogConfig;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.grpc.auth.AuthFixture;
 import io.metastore.server.logging.LogSetup;
 import io.metastore.server.logging.TestLogging;
 import java.nio.file.Files;

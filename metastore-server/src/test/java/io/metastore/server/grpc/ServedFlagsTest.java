@@ -24,6 +24,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
+import io.metastore.server.grpc.auth.AuthFixture;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import java.io.DataInputStream;

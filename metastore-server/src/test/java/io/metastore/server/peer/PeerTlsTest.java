@@ -7,7 +7,7 @@ import io.metastore.server.config.Listener;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.tls.AllowedNames;
-import io.metastore.server.tls.ClientTls;
+import io.metastore.server.tls.PeerClientTls;
 import io.metastore.server.tls.SelfSigned;
 import io.metastore.server.tls.ServerTls;
 import io.metastore.server.tls.TestCa;
@@ -107,7 +107,7 @@ class PeerTlsTest {
                         List.of(url),
                         List.of(new Listener(address, listening == null, listening != null, Listener.Traffic.GRPC)),
                         listening == null ? null : ServerTls.load(listening, timer),
-                        new PeerDialer(ClientTls.load(calling)),
+                        new PeerDialer(PeerClientTls.load(calling)),
                         1 << 20,
                         "test-" + id + "-",
                         timer,

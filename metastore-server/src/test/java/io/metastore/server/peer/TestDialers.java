@@ -1,6 +1,6 @@
 package io.metastore.server.peer;
 
-import io.metastore.server.tls.ClientTls;
+import io.metastore.server.tls.PeerClientTls;
 import io.metastore.server.tls.TlsConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,7 +13,7 @@ final class TestDialers {
     /** For http URLs. */
     static PeerDialer plain() {
         try {
-            return new PeerDialer(ClientTls.load(TlsConfig.NONE));
+            return new PeerDialer(PeerClientTls.load(TlsConfig.NONE));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

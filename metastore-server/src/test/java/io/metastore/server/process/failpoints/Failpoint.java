@@ -49,11 +49,11 @@ public enum Failpoint {
     LOG_RESET(GETS_SNAPSHOT, after("io.metastore.raft.log.SegmentedLog", "resetTo", "control")),
 
     // Elections
-    VOTE_TO_BE_WRITTEN(TAKES_THE_LEAD, entry("io.metastore.raft.Vote", "write")),
-    VOTE_TO_BE_RENAMED(TAKES_THE_LEAD, before("io.metastore.raft.Vote", "write", "move")),
-    VOTE_WRITTEN(TAKES_THE_LEAD, exit("io.metastore.raft.Vote", "write")),
+    VOTE_TO_BE_WRITTEN(TAKES_THE_LEAD, entry("io.metastore.raft.internal.storage.Vote", "write")),
+    VOTE_TO_BE_RENAMED(TAKES_THE_LEAD, before("io.metastore.raft.internal.storage.Vote", "write", "move")),
+    VOTE_WRITTEN(TAKES_THE_LEAD, exit("io.metastore.raft.internal.storage.Vote", "write")),
     ELECTED_WITHOUT_AN_ENTRY(TAKES_THE_LEAD, before("com.alipay.sofa.jraft.core.NodeImpl", "becomeLeader", "flush")),
-    LEAD_GIVEN_UP(HANDS_OVER, exit("io.metastore.raft.ApplyLoop", "onLeaderStop")),
+    LEAD_GIVEN_UP(HANDS_OVER, exit("io.metastore.raft.internal.node.ApplyLoop", "onLeaderStop")),
 
     // Reads
     READ_INDEX_FOUND(SERVES, before("io.metastore.raft.ReadBarrier", "found", "passReached")),
@@ -61,8 +61,8 @@ public enum Failpoint {
 
     // Snapshots that are taken
     CHECKPOINT_TO_BE_MADE(SERVES, before("io.metastore.storage.engine.RocksEngine", "checkpoint", "createCheckpoint")),
-    CHECKPOINT_MADE(SERVES, entry("io.metastore.raft.SnapshotFiles", "finish")),
-    SNAPSHOT_MANIFEST_WRITTEN(SERVES, after("io.metastore.raft.SnapshotFiles", "finish", "write")),
+    CHECKPOINT_MADE(SERVES, entry("io.metastore.raft.internal.snapshot.SnapshotFiles", "finish")),
+    SNAPSHOT_MANIFEST_WRITTEN(SERVES, after("io.metastore.raft.internal.snapshot.SnapshotFiles", "finish", "write")),
     SNAPSHOT_TO_BE_RENAMED(
             SERVES,
             before("com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", "close", "atomicMoveFile")),
@@ -71,9 +71,10 @@ public enum Failpoint {
             after("com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", "close", "atomicMoveFile")),
 
     // Snapshots that are sent
-    CHUNK_TO_BE_SENT(SENDS_SNAPSHOT, entry("io.metastore.raft.SnapshotPace", "reserve")),
-    FIRST_FILE_FETCHED(GETS_SNAPSHOT, after("io.metastore.raft.SnapshotFetch", "takeOver", "copy")),
-    ALL_FILES_FETCHED(GETS_SNAPSHOT, before("io.metastore.raft.SnapshotFetch", "takeOver", "forceAll")),
+    CHUNK_TO_BE_SENT(SENDS_SNAPSHOT, entry("io.metastore.raft.internal.snapshot.SnapshotRateLimiter", "reserve")),
+    FIRST_FILE_FETCHED(GETS_SNAPSHOT, after("io.metastore.raft.internal.snapshot.SnapshotFetch", "takeOver", "copy")),
+    ALL_FILES_FETCHED(
+            GETS_SNAPSHOT, before("io.metastore.raft.internal.snapshot.SnapshotFetch", "takeOver", "forceAll")),
     SNAPSHOT_VERIFIED(GETS_SNAPSHOT, entry("io.metastore.storage.state.StateMachine", "loadFrom")),
     NEW_STATE_BESIDE_THE_OLD(GETS_SNAPSHOT, entry("io.metastore.storage.engine.Replacement", "swapIn")),
     OLD_STATE_MOVED_AWAY(GETS_SNAPSHOT, after("io.metastore.storage.engine.Replacement", "swapIn", "move")),
@@ -104,14 +105,14 @@ public enum Failpoint {
     IDENTITY_TO_BE_RENAMED(JOINS, before("io.metastore.server.data.Identity", "write", "move")),
 
     // Maintenance
-    BACKUP_PARTLY_SENT(SENDS_BACKUP, exit("io.metastore.server.grpc.SnapshotStream", "sendPart")),
+    BACKUP_PARTLY_SENT(SENDS_BACKUP, exit("io.metastore.server.grpc.admin.SnapshotStream", "sendPart")),
     FILES_TO_BE_DEFRAGMENTED(DEFRAGMENTS, before("io.metastore.storage.state.StateMachine", "defragment", "compact")),
 
     // Start
     STATE_OPENED(RESTARTS, after("io.metastore.storage.engine.RocksEngine", "open", "check")),
     LAST_FRAME_TO_BE_REWRITTEN(
             RESTARTS, before("io.metastore.raft.log.LogRecovery", "rewriteLastFrame", "writeRecords")),
-    FILES_CHECKED(RESTARTS, exit("io.metastore.raft.StartChecks", "run"));
+    FILES_CHECKED(RESTARTS, exit("io.metastore.raft.internal.node.StartChecks", "run"));
 
     private final Occasion occasion;
 

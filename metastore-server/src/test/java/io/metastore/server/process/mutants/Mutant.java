@@ -29,7 +29,7 @@ public enum Mutant {
             ReadMutations.Early.class),
     READ_OF_TWO_TIMES(
             "a serializable read finds what was there ten revisions ago, and names the newest",
-            method("io.metastore.server.grpc.ReadCalls", "range", 2),
+            method("io.metastore.server.grpc.kv.ReadCalls", "range", 2),
             ReadMutations.Mixed.class),
     COMMITTED_BY_ONE(
             "an entry counts as agreed, and is acknowledged, when one member has it",
@@ -49,15 +49,15 @@ public enum Mutant {
             LogMutations.Again.class),
     REFUSED_AND_DONE(
             "a put is done and answered with: too many requests, now and then",
-            method("io.metastore.server.replication.Replicator", "submit", 2),
+            method("io.metastore.server.replication.Proposer", "submit", 2),
             WriteMutations.Refused.class),
     REFUSED_IN_DOUBT(
             "a leader that steps down says of entries that may yet be agreed on: too many requests",
-            method("io.metastore.server.replication.Replicator", "notApplied", 2),
+            method("io.metastore.server.replication.Proposer", "notApplied", 2),
             AnswerMutations.Certain.class),
     HEADER_READ_LATE(
             "a change is answered with the revision that the store has by then",
-            method("io.metastore.server.grpc.KvService", "reply", 1),
+            method("io.metastore.server.grpc.kv.KvService", "reply", 1),
             AnswerMutations.HeaderLate.class),
     PREVIOUS_IS_NEW(
             "a put that is asked for the value before it answers its own",

@@ -1,0 +1,232 @@
+package io.metastore.raft.internal.node;
+
+import com.alipay.sofa.jraft.Closure;
+import com.alipay.sofa.jraft.Iterator;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.entity.LeaderChangeContext;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import io.metastore.raft.CommittedEntry;
+import io.metastore.raft.Leadership;
+import io.metastore.raft.Proposal;
+import io.metastore.raft.RaftException;
+import io.metastore.raft.ReplicatedStateMachine;
+import io.metastore.raft.internal.runtime.FatalErrors;
+import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import io.metastore.raft.log.SegmentedLog;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hands agreed entries to the state machine. Runs on jraft's one apply thread, the only writer of replicated state.
+ *
+ * <p>Others may have agreed on an entry before this member's own log has it. It is applied when the log has it, else a
+ * crash could leave a state that is ahead of its log.
+ *
+ * <p>What the state holds already is skipped, should it be offered ({@code AppliedStateSnapshotReader}). Whatever the state machine throws
+ * stops the member: it would differ from the others from here on.
+ */
+public final class ApplyLoop extends StateMachineAdapter {
+
+    /**
+     * Bounds one write of the state, and with it how long the first of many waits for its answer: the answers of one batch
+     * leave while the next is applied.
+     */
+    private static final int MAX_BATCH_ENTRIES = 1024;
+
+    private static final int MAX_BATCH_BYTES = 32 << 10;
+
+    /** Told what happened, on the apply thread. */
+    public interface Listener {
+
+        /**
+         * Entries are agreed on and will be applied next.
+         *
+         * @param index of the last of them
+         * @param awaited whether another member waits for one of them
+         */
+        void committed(long index, boolean awaited);
+
+        void applied(long index, int entries, long bytes);
+
+        void leadershipChanged(Leadership leadership);
+    }
+
+    private final ReplicatedStateMachine machine;
+    private final SnapshotFiles snapshots;
+    private final SegmentedLog log;
+    private final long self;
+    private final FatalErrors fatal;
+    private final Listener listener;
+
+    private long applied;
+    private long term;
+
+    /** Of the batch at hand. */
+    private long batchBytes;
+
+    public ApplyLoop(
+            ReplicatedStateMachine machine,
+            SnapshotFiles snapshots,
+            SegmentedLog log,
+            long self,
+            FatalErrors fatal,
+            Listener listener) {
+        this.machine = machine;
+        this.snapshots = snapshots;
+        this.log = log;
+        this.self = self;
+        this.fatal = fatal;
+        this.listener = listener;
+        this.applied = machine.appliedIndex();
+    }
+
+    @Override
+    public void onApply(Iterator entries) {
+        while (entries.hasNext()) {
+            List<CommittedEntry> batch = new ArrayList<>();
+            int taken = 0;
+            try {
+                long emptyIndex = 0;
+                long lastTerm = 0;
+                batchBytes = 0;
+                while (entries.hasNext() && taken < MAX_BATCH_ENTRIES && batchBytes < MAX_BATCH_BYTES) {
+                    CommittedEntry entry = next(entries);
+                    taken++;
+                    if (entry == null) {
+                        continue;
+                    }
+                    if (entry.data().hasRemaining()) {
+                        batch.add(entry);
+                    } else {
+                        emptyIndex = entry.index();
+                    }
+                    applied = entry.index();
+                    lastTerm = entry.term();
+                }
+                if (!batch.isEmpty()) {
+                    listener.committed(applied, isAwaited(batch));
+                }
+                if (lastTerm > 0) { // else the state holds all of it already
+                    log.awaitDurable(applied, lastTerm);
+                }
+                if (!batch.isEmpty()) {
+                    machine.apply(batch);
+                }
+                if (emptyIndex == applied && emptyIndex != 0) {
+                    machine.appliedEmpty(emptyIndex, lastTerm);
+                }
+            } catch (Throwable failure) {
+                stop(entries, batch, Math.max(1, taken), failure);
+                return;
+            }
+            listener.applied(applied, batch.size(), batchBytes);
+        }
+    }
+
+    private static boolean isAwaited(List<CommittedEntry> batch) {
+        for (CommittedEntry entry : batch) {
+            Proposal proposal = entry.proposal();
+            if (proposal != null && proposal.isForwarded()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Null if the state holds the entry already. */
+    private @Nullable CommittedEntry next(Iterator entries) {
+        long index = entries.getIndex();
+        CommittedEntry entry = null;
+        if (index > applied) {
+            ByteBuffer data = entries.getData().duplicate();
+            batchBytes += data.remaining();
+            entry = new CommittedEntry(index, entries.getTerm(), data, ProposalClosure.claim(entries.done()));
+        }
+        entries.next();
+        return entry;
+    }
+
+    private void stop(Iterator entries, List<CommittedEntry> batch, int taken, Throwable failure) {
+        fatal.report(String.format(Locale.ROOT, "entries up to %d cannot be applied", applied), failure);
+        var unknown = new RaftException.OutcomeUnknown("the member failed while applying", failure);
+        for (CommittedEntry entry : batch) {
+            Proposal proposal = entry.proposal();
+            if (proposal != null) {
+                proposal.failed(unknown);
+            }
+        }
+        // Else jraft would offer the same entries again.
+        entries.setErrorAndRollback(taken, new Status(RaftError.ESTATEMACHINE, "apply failed: %s", failure));
+    }
+
+    // ---- snapshots
+
+    @Override
+    public void onSnapshotSave(SnapshotWriter writer, Closure done) {
+        snapshots.save(writer, done);
+    }
+
+    @Override
+    public boolean onSnapshotLoad(SnapshotReader reader) {
+        boolean loaded = snapshots.load(reader);
+        if (loaded) {
+            // Told also where a start finds the state as it was left: nobody offers what is in it.
+            applied = Math.max(applied, machine.appliedIndex());
+            listener.applied(applied, 0, 0);
+        }
+        return loaded;
+    }
+
+    // ---- leadership
+
+    /** Called when an entry of the new term, the configuration, was applied: the order of the log makes it so. */
+    @Override
+    public void onLeaderStart(long newTerm) {
+        term = newTerm;
+        changed(new Leadership(newTerm, self, true, true));
+    }
+
+    @Override
+    public void onLeaderStop(Status status) {
+        changed(following(0));
+    }
+
+    @Override
+    public void onStartFollowing(LeaderChangeContext context) {
+        term = context.getTerm();
+        changed(following(PeerIds.memberId(context.getLeaderId())));
+    }
+
+    @Override
+    public void onStopFollowing(LeaderChangeContext context) {
+        term = Math.max(term, context.getTerm());
+        changed(following(0));
+    }
+
+    private void changed(Leadership leadership) {
+        try {
+            listener.leadershipChanged(leadership);
+        } catch (Throwable failure) {
+            fatal.report("change of leadership to " + leadership, failure);
+        }
+    }
+
+    @Override
+    public void onError(com.alipay.sofa.jraft.error.RaftException e) {
+        fatal.report("raft: " + e.getStatus().getErrorMsg(), e);
+    }
+
+    @Override
+    public void onShutdown() {}
+
+    private Leadership following(long leaderMemberId) {
+        return new Leadership(term, leaderMemberId, false, false);
+    }
+}

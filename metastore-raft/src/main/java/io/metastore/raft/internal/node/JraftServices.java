@@ -1,0 +1,66 @@
+package io.metastore.raft.internal.node;
+
+import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.option.RaftOptions;
+import com.alipay.sofa.jraft.option.SnapshotCopierOptions;
+import com.alipay.sofa.jraft.storage.LogStorage;
+import com.alipay.sofa.jraft.storage.RaftMetaStorage;
+import com.alipay.sofa.jraft.storage.SnapshotStorage;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
+import io.metastore.raft.internal.snapshot.RemoteSnapshot;
+import io.metastore.raft.internal.snapshot.SnapshotFetch;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import org.jspecify.annotations.Nullable;
+
+/** Gives jraft our log, our vote and our way to fetch a snapshot in place of its own. */
+public final class JraftServices extends DefaultJRaftServiceFactory {
+
+    private final LogStorage log;
+    private final RaftMetaStorage vote;
+    private final SnapshotFiles snapshots;
+
+    public JraftServices(LogStorage log, RaftMetaStorage vote, SnapshotFiles snapshots) {
+        this.log = log;
+        this.vote = vote;
+        this.snapshots = snapshots;
+    }
+
+    @Override
+    public LogStorage createLogStorage(String uri, RaftOptions options) {
+        return log;
+    }
+
+    @Override
+    public RaftMetaStorage createRaftMetaStorage(String uri, RaftOptions options) {
+        return vote;
+    }
+
+    @Override
+    public SnapshotStorage createSnapshotStorage(NodeOptions options) {
+        RaftOptions raft = options.getRaftOptions();
+        return new LocalSnapshotStorage(options.getSnapshotUri(), options.getSnapshotTempUri(), raft) {
+            /** First the member itself loads what is opened, and later others do. */
+            private boolean started;
+
+            @Override
+            public @Nullable SnapshotReader open() {
+                snapshots.renewMeta();
+                SnapshotReader newest = super.open();
+                if (started) {
+                    return newest;
+                }
+                started = true;
+                return snapshots.atStart(newest);
+            }
+
+            @Override
+            public SnapshotCopier startToCopyFrom(String uri, SnapshotCopierOptions copy) {
+                var remote = new RemoteSnapshot(uri, copy.getRaftClientService(), raft.getMaxByteCountPerRpc());
+                return new SnapshotFetch(remote, this);
+            }
+        };
+    }
+}

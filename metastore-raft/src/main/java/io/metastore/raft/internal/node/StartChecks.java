@@ -1,0 +1,124 @@
+package io.metastore.raft.internal.node;
+
+import io.metastore.raft.RaftStartException;
+import io.metastore.raft.ReplicatedStateMachine;
+import io.metastore.raft.internal.snapshot.MetaChecksum;
+import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import io.metastore.raft.internal.snapshot.SnapshotManifest;
+import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.storage.Vote;
+import io.metastore.raft.log.LogRecord;
+import io.metastore.raft.log.SegmentedLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Whether log, vote, snapshot and state belong together; a member whose files do not must not start. */
+public final class StartChecks {
+
+    private final Path dir;
+    private final long appliedIndex;
+    private final long appliedTerm;
+    private final @Nullable SnapshotManifest snapshot;
+    private final @Nullable Vote vote;
+
+    private StartChecks(Path dir, ReplicatedStateMachine machine) throws IOException {
+        this.dir = dir;
+        this.appliedIndex = machine.appliedIndex();
+        this.appliedTerm = machine.appliedTerm();
+        Optional<Path> newest = SnapshotFiles.newest(Directories.snapshot(dir));
+        this.snapshot = newest.isPresent() ? SnapshotManifest.read(newest.get()) : null;
+        if (snapshot != null) {
+            MetaChecksum.verify(newest.orElseThrow(), snapshot);
+        }
+        this.vote = Vote.read(Directories.meta(dir));
+    }
+
+    public static StartChecks read(Path dir, ReplicatedStateMachine machine) throws IOException {
+        return new StartChecks(dir, machine);
+    }
+
+    /** Whether there must be a log. */
+    public boolean hasHistory() {
+        return vote != null || snapshot != null || appliedIndex > 0;
+    }
+
+    /** Index of the last entry in the newest snapshot, 0 without one. */
+    public long snapshotIndex() {
+        return snapshot == null ? 0 : snapshot.index();
+    }
+
+    /** Whether the log ends before the newest snapshot does, or is another: raft drops all of it at the next start. */
+    public boolean isOutdated(SegmentedLog log) throws IOException {
+        if (snapshot == null) {
+            return false;
+        }
+        LogRecord record = log.read(snapshot.index());
+        return record == null ? log.lastIndex() < snapshot.index() : record.term() != snapshot.term();
+    }
+
+    public void run(SegmentedLog log) throws IOException, RaftStartException {
+        long first = log.firstIndex();
+        long last = log.lastIndex();
+        long snapshotIndex = snapshotIndex();
+        long snapshotTerm = snapshot == null ? 0 : snapshot.term();
+        if (first > snapshotIndex + 1) {
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d",
+                    dir,
+                    first,
+                    snapshotIndex));
+        }
+        if (appliedIndex > Math.max(last, snapshotIndex)) {
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "the state holds entries up to %d, but the raft log in %s ends with entry %d:"
+                            + " entries that were durable are lost; remove this member and add it anew",
+                    appliedIndex,
+                    dir,
+                    last));
+        }
+        if (appliedIndex > 0) {
+            checkTermOfApplied(log, snapshotIndex, snapshotTerm);
+        }
+        checkVote(last > 0 || snapshotIndex > 0, Math.max(log.lastTerm(), snapshotTerm));
+    }
+
+    private void checkTermOfApplied(SegmentedLog log, long snapshotIndex, long snapshotTerm)
+            throws IOException, RaftStartException {
+        LogRecord record = log.read(appliedIndex);
+        // The snapshot first: who was sent one may have ended before his log lost what it had from another leader.
+        long expected = appliedIndex == snapshotIndex ? snapshotTerm : record != null ? record.term() : appliedTerm;
+        if (expected != appliedTerm) {
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "the state holds entry %d of term %d, but in the raft log in %s it is of term %d",
+                    appliedIndex,
+                    appliedTerm,
+                    dir,
+                    expected));
+        }
+    }
+
+    private void checkVote(boolean hasEntries, long lastTerm) throws RaftStartException {
+        if (vote == null) {
+            if (hasEntries || appliedIndex > 0) {
+                throw new RaftStartException(
+                        "there is a raft log but no raft meta data in %s: this member may have voted and not know it"
+                                .formatted(Directories.meta(dir)));
+            }
+            return;
+        }
+        if (vote.term() < lastTerm) {
+            throw new RaftStartException(String.format(
+                    Locale.ROOT,
+                    "raft meta data in %s is of term %d, but the log is of term %d",
+                    Directories.meta(dir),
+                    vote.term(),
+                    lastTerm));
+        }
+    }
+}

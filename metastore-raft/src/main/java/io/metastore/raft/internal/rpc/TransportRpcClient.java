@@ -1,0 +1,236 @@
+package io.metastore.raft.internal.rpc;
+
+import com.alipay.sofa.jraft.ReplicatorGroup;
+import com.alipay.sofa.jraft.error.InvokeTimeoutException;
+import com.alipay.sofa.jraft.error.RemotingException;
+import com.alipay.sofa.jraft.option.RpcOptions;
+import com.alipay.sofa.jraft.rpc.InvokeCallback;
+import com.alipay.sofa.jraft.rpc.InvokeContext;
+import com.alipay.sofa.jraft.rpc.RpcClient;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import io.metastore.raft.PeerTransport;
+import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import io.metastore.raft.internal.workaround.JraftInternals;
+import io.metastore.raft.internal.workaround.ReadIndexHeartbeats;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** jraft's calls to other members, put onto the transport of the member that makes them. */
+public final class TransportRpcClient implements RpcClient {
+
+    private PeerTransport.@Nullable Client client;
+    private @Nullable PeerProgress progress;
+    private @Nullable PeerCallMeter meter;
+    private @Nullable InstallSnapshotBackoff snapshots;
+    private boolean answersOnOwnThreads;
+
+    @Override
+    public boolean init(RpcOptions options) {
+        MemberNodeOptions member = (MemberNodeOptions) options;
+        client = member.transport().connect(member.self());
+        progress = member.progress();
+        meter = member.meter();
+        snapshots = member.snapshots();
+        answersOnOwnThreads = member.transport().hasOwnThreads();
+        return true;
+    }
+
+    private PeerTransport.Client client() {
+        return Objects.requireNonNull(client, "not initialized");
+    }
+
+    @Override
+    public void shutdown() {
+        client().close();
+    }
+
+    @Override
+    public boolean checkConnection(Endpoint endpoint) {
+        return client().reachable(PeerIds.memberId(endpoint));
+    }
+
+    @Override
+    public boolean checkConnection(Endpoint endpoint, boolean createIfAbsent) {
+        return checkConnection(endpoint);
+    }
+
+    @Override
+    public void closeConnection(Endpoint endpoint) {
+        client().disconnect(PeerIds.memberId(endpoint));
+    }
+
+    @Override
+    public void registerConnectEventListener(ReplicatorGroup replicatorGroup) {
+        // Replicators to members that were away are restarted by the leader's own timer.
+    }
+
+    @Override
+    public Object invokeSync(Endpoint endpoint, Object request, @Nullable InvokeContext context, long timeoutMillis)
+            throws InterruptedException, RemotingException {
+        if (request instanceof PingRequest) {
+            // jraft asks so, with locks held, whether there is a connection: what stands needs no answer of the other.
+            if (client().awaitReachable(PeerIds.memberId(endpoint), timeoutMillis)) {
+                return ErrorResponse.newBuilder().setErrorCode(0).build();
+            }
+            throw new RemotingException("no connection to member " + endpoint.getIp());
+        }
+        CompletableFuture<Object> answer = new CompletableFuture<>();
+        InvokeCallback complete = (result, failure) -> {
+            if (failure == null) {
+                answer.complete(result);
+            } else {
+                answer.completeExceptionally(failure);
+            }
+        };
+        invokeAsync(endpoint, request, context, complete, timeoutMillis);
+        try {
+            return answer.get(timeoutMillis, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new InvokeTimeoutException(e);
+        } catch (ExecutionException e) {
+            throw new RemotingException(e.getCause());
+        }
+    }
+
+    @Override
+    public void invokeAsync(
+            Endpoint endpoint,
+            Object request,
+            @Nullable InvokeContext context,
+            InvokeCallback callback,
+            long timeoutMillis) {
+        PeerMethods.Method method = PeerMethods.of(request);
+        Message message = (Message) request;
+        byte[] body = message.toByteArray();
+        long member = PeerIds.memberId(endpoint);
+        PeerProgress seen = Objects.requireNonNull(progress, "not initialized");
+        InvokeCallback heard = callback;
+        if (request instanceof AppendEntriesRequest append) {
+            long last = append.getPrevLogIndex() + append.getEntriesCount();
+            // Of what comes after its last entry a member does not believe that it is agreed on.
+            seen.told(member, Math.min(last, append.getCommittedIndex()));
+            if (append.getEntriesCount() > 0) {
+                heard = noting(seen, member, last, callback);
+            } else if (JraftInternals.isHeartbeat(append)) {
+                heard = ReadIndexHeartbeats.guard(callback);
+            }
+        } else if (request instanceof InstallSnapshotRequest) {
+            seen.snapshotSending(member);
+        }
+        InvokeCallback ended = Objects.requireNonNull(meter, "not initialized").calling(member, request, heard);
+        Executor executor = callback.executor();
+        Reply reply = new Reply(
+                member,
+                seen,
+                Objects.requireNonNull(snapshots, "not initialized"),
+                method,
+                ended,
+                executor == null ? Runnable::run : executor,
+                answersOnOwnThreads && PeerMethods.isShort(message, body.length));
+        if (PeerMethods.goesWithEntries(message)) {
+            client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
+        } else {
+            client().call(member, method.name(), body, timeoutMillis, reply);
+        }
+    }
+
+    /** Notes what a member has taken, after jraft has heard of it. */
+    private static InvokeCallback noting(PeerProgress seen, long member, long last, InvokeCallback callback) {
+        return (answer, failure) -> {
+            callback.complete(answer, failure);
+            if (answer instanceof AppendEntriesResponse append && append.getSuccess()) {
+                seen.taken(member, append.getTerm(), last);
+            }
+        };
+    }
+
+    /**
+     * Tells jraft of the answer.
+     *
+     * @param atOnce whether it may hear of a success on the thread that the answer comes on. That spares a write, which most
+     *     members have by then, one more thread that has to wake up. Of anything else it hears on {@code executor}: it may
+     *     wait for locks that are held long.
+     */
+    private record Reply(
+            long member,
+            PeerProgress progress,
+            InstallSnapshotBackoff snapshots,
+            PeerMethods.Method method,
+            InvokeCallback callback,
+            Executor executor,
+            boolean atOnce)
+            implements PeerTransport.Reply {
+
+        @Override
+        public void answered(byte[] body) {
+            if (atOnce) {
+                read(body);
+            } else {
+                run(() -> read(body));
+            }
+        }
+
+        private void read(byte[] body) {
+            Message message;
+            try {
+                message = method.parseResponse(body);
+            } catch (InvalidProtocolBufferException e) {
+                failed(e);
+                return;
+            }
+            if (message instanceof AppendEntriesResponse append && append.getSuccess()) {
+                if (append.hasLastLogIndex()) {
+                    progress.answered(member, append.getTerm(), append.getLastLogIndex());
+                }
+            } else if (atOnce) {
+                run(() -> complete(message, null));
+                return;
+            }
+            complete(message, null);
+        }
+
+        @Override
+        public void failed(Exception why) {
+            run(() -> complete(
+                    null,
+                    why instanceof TimeoutException ? new InvokeTimeoutException(why) : new RemotingException(why)));
+        }
+
+        private void complete(@Nullable Message answer, @Nullable Exception failure) {
+            if (method.name().equals(PeerMethods.INSTALL_SNAPSHOT)) {
+                snapshots.answered(
+                        member,
+                        answer,
+                        () -> run(() -> {
+                            callback.complete(answer, failure);
+                            progress.snapshotSent(member); // now, for jraft may have begun to send the next
+                        }));
+            } else {
+                callback.complete(answer, failure);
+            }
+        }
+
+        private void run(Runnable task) {
+            try {
+                executor.execute(task);
+            } catch (RejectedExecutionException e) {
+                // The member is closing; nobody waits.
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package io.metastore.raft.internal.runtime;
+
+import com.alipay.sofa.jraft.util.concurrent.DefaultFixedThreadsExecutorGroup;
+import com.alipay.sofa.jraft.util.concurrent.MpscSingleThreadExecutor;
+import com.alipay.sofa.jraft.util.concurrent.SingleThreadExecutor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The threads that are a member's own; jraft has more, which its members share. */
+public final class RaftThreads implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(RaftThreads.class);
+
+    private static final int SENDING_THREADS = 4;
+    private static final int MAX_QUEUED_SENDS = 32_768;
+    private static final long CLOSE_SECONDS = 10;
+
+    private final ThreadNames names;
+    private final ScheduledThreadPoolExecutor timer;
+    private final ExecutorService snapshot;
+    private final DefaultFixedThreadsExecutorGroup senders;
+
+    public RaftThreads(long memberId, FatalErrors fatal) {
+        names = new ThreadNames(memberId, fatal);
+        timer = new ScheduledThreadPoolExecutor(1, names.factory("raft-read"));
+        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        snapshot = Executors.newSingleThreadExecutor(names.factory("raft-snapshot"));
+        SingleThreadExecutor[] threads = new SingleThreadExecutor[SENDING_THREADS];
+        for (int i = 0; i < threads.length; i++) {
+            threads[i] = new MpscSingleThreadExecutor(MAX_QUEUED_SENDS, names.factory("raft-send"));
+        }
+        senders = new DefaultFixedThreadsExecutorGroup(threads);
+    }
+
+    public ThreadNames names() {
+        return names;
+    }
+
+    /** For what is short and must not wait: reads go on here. */
+    public ScheduledThreadPoolExecutor timer() {
+        return timer;
+    }
+
+    /** For what takes long: snapshots, and what jraft must be told without its locks. */
+    public ExecutorService snapshot() {
+        return snapshot;
+    }
+
+    /** Not run if the member is closing. */
+    public void onSnapshotThread(Runnable task) {
+        try {
+            snapshot.execute(task);
+        } catch (RejectedExecutionException e) {
+            log.debug("closing already", e);
+        }
+    }
+
+    /** For what is rare and may wait for raft's lock while a snapshot waits for the disk. */
+    public void onOwnThread(Runnable task) {
+        names.factory("raft-once").newThread(task).start();
+    }
+
+    /** Each sends to some of the other members. */
+    public DefaultFixedThreadsExecutorGroup senders() {
+        return senders;
+    }
+
+    /** Waits for them, but not for ever. */
+    @Override
+    public void close() {
+        senders.shutdownGracefully(CLOSE_SECONDS, TimeUnit.SECONDS);
+        stop(snapshot);
+        stop(timer);
+    }
+
+    private static void stop(ExecutorService executor) {
+        executor.shutdown();
+        try {
+            if (!executor.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+                executor.shutdownNow();
+            }
+        } catch (InterruptedException e) {
+            executor.shutdownNow();
+            Thread.currentThread().interrupt();
+        }
+    }
+}

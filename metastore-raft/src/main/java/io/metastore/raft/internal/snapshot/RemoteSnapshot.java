@@ -1,0 +1,185 @@
+package io.metastore.raft.internal.snapshot;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.rpc.RaftClientService;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
+import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
+import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import com.alipay.sofa.jraft.util.Endpoint;
+import io.metastore.raft.internal.storage.Directories;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A snapshot that the leader holds open for this member. One thread reads; any may cancel.
+ *
+ * <p>A part that gets lost is asked for again. One that is refused is not: the leader has closed the snapshot, because it sends one
+ * anew or does not lead any more, and will not open it again.
+ */
+public final class RemoteSnapshot {
+
+    /** Of the files that list the others, with some 50 bytes for each. */
+    private static final int MAX_LIST_BYTES = 16 << 20;
+
+    private static final int ANSWER_MILLIS = 10_000;
+    private static final long PAUSE_MILLIS = 100;
+    /** A connection that broke is there again by then, if ever. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+    /** The leader does not give it, or what it gives is damaged. This member's disk has no part in it. */
+    static class UnavailableException extends Exception {
+
+        private static final long serialVersionUID = 1;
+
+        UnavailableException(String why) {
+            super(why);
+        }
+    }
+
+    /** What the leader gives is not what it once wrote. */
+    static final class DamagedException extends UnavailableException {
+
+        private static final long serialVersionUID = 1;
+
+        DamagedException(String why) {
+            super(why);
+        }
+    }
+
+    private record Answer(Status status, @Nullable GetFileResponse part) {}
+
+    private static final Answer CANCELLED = new Answer(new Status(RaftError.ECANCELED, "not wanted any more"), null);
+
+    private final RaftClientService members;
+    private final Endpoint leader;
+    private final long reader;
+    private final int partBytes;
+    /** The answer to the one question that is open, and {@link #CANCELLED}. */
+    private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+
+    /** @param uri what the leader calls it: remote://leader/reader */
+    public RemoteSnapshot(String uri, RaftClientService members, int partBytes) {
+        int slash = uri.lastIndexOf('/');
+        leader = PeerId.parsePeer(uri.substring(Snapshot.REMOTE_SNAPSHOT_URI_SCHEME.length(), slash))
+                .getEndpoint();
+        reader = Long.parseLong(uri.substring(slash + 1));
+        this.members = members;
+        this.partBytes = partBytes;
+    }
+
+    /** Ends reading, now or when it begins. */
+    void cancel() {
+        answers.add(CANCELLED);
+    }
+
+    SnapshotMeta meta(SnapshotManifest manifest) throws UnavailableException, InterruptedException {
+        try {
+            LocalSnapshotPbMeta listing = LocalSnapshotPbMeta.parseFrom(read(Snapshot.JRAFT_SNAPSHOT_META_FILE));
+            if (!MetaChecksum.isSound(listing, manifest)) {
+                throw new DamagedException("%s is damaged at the leader".formatted(Snapshot.JRAFT_SNAPSHOT_META_FILE));
+            }
+            return listing.getMeta();
+        } catch (IOException e) {
+            throw new DamagedException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    SnapshotManifest manifest() throws UnavailableException, InterruptedException {
+        try {
+            return SnapshotManifest.parse(read(SnapshotManifest.FILE_NAME), SnapshotManifest.FILE_NAME);
+        } catch (IOException e) {
+            throw new DamagedException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private byte[] read(String name) throws IOException, UnavailableException, InterruptedException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        read(name, MAX_LIST_BYTES, bytes);
+        return bytes.toByteArray();
+    }
+
+    /** Copies a file, durably. */
+    void copy(String name, SnapshotManifest.Content expected, Path target)
+            throws IOException, UnavailableException, InterruptedException {
+        Files.createDirectories(target.getParent());
+        CRC32C crc = new CRC32C();
+        long length;
+        try (OutputStream file = new CheckedOutputStream(Files.newOutputStream(target), crc)) {
+            length = read(name, expected.length(), file);
+        }
+        if (!expected.equals(new SnapshotManifest.Content(length, (int) crc.getValue()))) {
+            throw new DamagedException("%s is damaged at the leader".formatted(name));
+        }
+        Directories.force(target);
+    }
+
+    /** Returns how long the file is. */
+    private long read(String name, long maxBytes, OutputStream target)
+            throws IOException, UnavailableException, InterruptedException {
+        long offset = 0;
+        GetFileResponse part;
+        do {
+            part = part(name, offset);
+            offset += part.getData().size();
+            if (offset > maxBytes || (part.getData().isEmpty() && !part.getEof())) {
+                throw new DamagedException(
+                        String.format(Locale.ROOT, "%s does not end within %d bytes", name, maxBytes));
+            }
+            part.getData().writeTo(target);
+        } while (!part.getEof());
+        return offset;
+    }
+
+    private GetFileResponse part(String name, long offset) throws UnavailableException, InterruptedException {
+        GetFileRequest request = GetFileRequest.newBuilder()
+                .setReaderId(reader)
+                .setFilename(name)
+                .setOffset(offset)
+                .setCount(partBytes)
+                .setReadPartly(true)
+                .build();
+        long firstAsked = System.nanoTime();
+        while (true) {
+            ask(request);
+            Answer answer = answers.take();
+            if (answer.part != null) {
+                return answer.part;
+            }
+            boolean again = isLost(answer.status) && System.nanoTime() - firstAsked < PATIENCE_NANOS;
+            Answer end = again ? answers.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS) : answer;
+            if (end != null) {
+                throw new UnavailableException("%s: %s".formatted(name, end.status));
+            }
+        }
+    }
+
+    private void ask(GetFileRequest request) {
+        var unused = members.getFile(leader, request, ANSWER_MILLIS, new RpcResponseClosureAdapter<GetFileResponse>() {
+            @Override
+            public void run(Status status) {
+                answers.add(new Answer(status, getResponse()));
+            }
+        });
+    }
+
+    /** Whether the leader may not even have seen the question. */
+    private static boolean isLost(Status status) {
+        return status.getCode() == RaftError.EINTERNAL.getNumber()
+                || status.getCode() == RaftError.ETIMEDOUT.getNumber();
+    }
+}

@@ -1,0 +1,108 @@
+package io.metastore.raft.internal.snapshot;
+
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.storage.SnapshotStorage;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import io.metastore.raft.internal.snapshot.RemoteSnapshot.DamagedException;
+import io.metastore.raft.internal.snapshot.RemoteSnapshot.UnavailableException;
+import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the leader's snapshot this member's own, once every file is as the manifest has it. The first file that cannot be had ends it:
+ * the leader is told so, and sends a snapshot anew.
+ */
+public final class SnapshotFetch extends SnapshotCopier {
+
+    private static final Logger log = LoggerFactory.getLogger(SnapshotFetch.class);
+
+    private final RemoteSnapshot remote;
+    private final SnapshotStorage storage;
+    private final FutureTask<Boolean> work = new FutureTask<>(this::fetch, true);
+    private volatile @Nullable SnapshotReader reader;
+
+    public SnapshotFetch(RemoteSnapshot remote, SnapshotStorage storage) {
+        this.remote = remote;
+        this.storage = storage;
+    }
+
+    @Override
+    public void start() {
+        // jraft has a thread wait for it from the beginning: that one does the work.
+    }
+
+    @Override
+    public void join() throws InterruptedException {
+        work.run();
+        try {
+            work.get();
+        } catch (ExecutionException e) {
+            throw new IllegalStateException(e.getCause());
+        }
+    }
+
+    @Override
+    public void cancel() {
+        remote.cancel();
+    }
+
+    @Override
+    public void close() {
+        cancel();
+    }
+
+    @Override
+    public @Nullable SnapshotReader getReader() {
+        return reader;
+    }
+
+    private void fetch() {
+        try {
+            takeOver();
+            reader = storage.open();
+        } catch (UnavailableException e) {
+            log.warn("snapshot not received reason={}", e.getMessage());
+            setError(
+                    e instanceof DamagedException ? InstallSnapshotBackoff.CORRUPT : RaftError.EINTERNAL,
+                    "%s",
+                    e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            setError(RaftError.EINTR, "interrupted");
+        } catch (IOException | RuntimeException e) {
+            // By this code jraft knows that the member must stop.
+            setError(RaftError.EIO, "a snapshot cannot be written: %s", e);
+        }
+    }
+
+    private void takeOver() throws IOException, UnavailableException, InterruptedException {
+        SnapshotManifest manifest = remote.manifest();
+        var meta = remote.meta(manifest);
+        SnapshotWriter writer = storage.create();
+        if (writer == null) {
+            throw new IOException("no directory for it");
+        }
+        try (writer) {
+            writer.setError(RaftError.EINTR, "not whole"); // what is closed so is deleted
+            Path snapshot = Path.of(writer.getPath());
+            writer.saveMeta(meta);
+            manifest.write(snapshot);
+            writer.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
+            for (var file : manifest.files().entrySet()) {
+                remote.copy(file.getKey(), file.getValue(), snapshot.resolve(file.getKey()));
+                writer.addFile(file.getKey());
+            }
+            Directories.forceAll(snapshot);
+            writer.reset();
+        }
+    }
+}

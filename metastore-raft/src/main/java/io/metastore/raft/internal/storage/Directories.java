@@ -1,0 +1,88 @@
+package io.metastore.raft.internal.storage;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Where a member keeps what, and how files and directories reach the device. */
+public final class Directories {
+
+    private static final FileAttribute<?>[] PRIVATE =
+            FileSystems.getDefault().supportedFileAttributeViews().contains("posix")
+                    ? new FileAttribute<?>[] {
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"))
+                    }
+                    : new FileAttribute<?>[0];
+
+    private Directories() {}
+
+    public static Path log(Path dir) {
+        return dir.resolve("log");
+    }
+
+    public static Path highWaterMark(Path dir) {
+        return dir.resolve("high-water-mark");
+    }
+
+    public static Path meta(Path dir) {
+        return dir.resolve("meta");
+    }
+
+    public static Path snapshot(Path dir) {
+        return dir.resolve("snapshot");
+    }
+
+    /** Brings to the device what a directory holds. */
+    interface Device {
+        void force(Path directory) throws IOException;
+    }
+
+    /**
+     * Makes a member's directories where they are missing, and forces all of them: whoever gave a file its name there may have
+     * been killed before that was durable, and the member is going to rely on it.
+     */
+    public static void create(Path dir) throws IOException {
+        create(dir, Directories::force);
+    }
+
+    static void create(Path dir, Device device) throws IOException {
+        boolean isNew = !Files.exists(dir);
+        for (Path each : new Path[] {dir, log(dir), meta(dir), snapshot(dir)}) {
+            if (!Files.isDirectory(each)) { // the log may be a link to one, which Java before 17.0.14 would refuse
+                Files.createDirectories(each, PRIVATE);
+            }
+        }
+        for (Path each : new Path[] {log(dir), meta(dir), snapshot(dir), dir}) {
+            device.force(each);
+        }
+        Path parent = dir.toAbsolutePath().getParent();
+        if (isNew && parent != null) {
+            device.force(parent);
+        }
+    }
+
+    /** Forces {@code root} and the directories below it, the lowest first. */
+    public static void forceAll(Path root) throws IOException {
+        Deque<Path> directories = new ArrayDeque<>();
+        try (var all = Files.walk(root)) {
+            all.filter(Files::isDirectory).forEach(directories::push);
+        }
+        for (Path directory : directories) {
+            force(directory);
+        }
+    }
+
+    /** Forces a file or a directory. */
+    public static void force(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
+    }
+}

@@ -1,0 +1,264 @@
+package io.metastore.raft.internal.storage;
+
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
+import com.alipay.sofa.jraft.conf.ConfigurationManager;
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.codec.LogEntryCodecFactory;
+import com.alipay.sofa.jraft.entity.codec.v2.LogEntryV2CodecFactory;
+import com.alipay.sofa.jraft.option.LogStorageOptions;
+import com.alipay.sofa.jraft.storage.LogStorage;
+import io.metastore.raft.internal.runtime.FatalErrors;
+import io.metastore.raft.internal.workaround.UnreadableEntry;
+import io.metastore.raft.log.LogRecord;
+import io.metastore.raft.log.SegmentedLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * jraft's view of the {@link SegmentedLog}. Any failure is fatal, never retried.
+ *
+ * <p>Also knows, as the first, which configuration the log holds: before jraft acts on an entry that makes another
+ * member a voter, this has seen it.
+ */
+public final class JraftLogStorage implements LogStorage {
+
+    /** What jraft itself encoded: entries that are not plain data. */
+    private static final byte CONFIGURATION = 1;
+
+    private static final byte OTHER = 2;
+
+    private static final LogEntryCodecFactory CODEC = LogEntryV2CodecFactory.getInstance();
+
+    private final SegmentedLog log;
+    private final PeerId self;
+    private final FatalErrors fatal;
+    private final RecentEntries recent = new RecentEntries();
+
+    private volatile boolean soleVoter;
+
+    /** Those that are durable in the log, oldest first. */
+    private volatile List<ConfigurationEntry> configurations = List.of();
+
+    public JraftLogStorage(SegmentedLog log, PeerId self, FatalErrors fatal) {
+        this.log = log;
+        this.self = self;
+        this.fatal = fatal;
+    }
+
+    /** Whether the newest configuration in the log is this member alone, with no change of it under way. */
+    public boolean isSoleVoter() {
+        return soleVoter;
+    }
+
+    /**
+     * Whether a member is in the last configuration that is agreed on, or in one after it: until that is agreed on too,
+     * another leader may go back to the one before.
+     *
+     * @param agreed index of the last entry that is known to be agreed on
+     */
+    public boolean isInUse(PeerId member, long agreed) {
+        List<ConfigurationEntry> known = configurations;
+        for (int i = known.size() - 1; i >= 0; i--) {
+            ConfigurationEntry each = known.get(i);
+            if (each.contains(member) || each.containsLearner(member)) {
+                return true;
+            }
+            if (each.getId().getIndex() <= agreed) {
+                return false;
+            }
+        }
+        return !known.isEmpty(); // the one before these is in no log any more, and may have had anybody
+    }
+
+    @Override
+    public boolean init(LogStorageOptions options) {
+        ConfigurationManager manager = options.getConfigurationManager();
+        List<ConfigurationEntry> found = new ArrayList<>();
+        for (long index : log.markedIndexes()) {
+            LogEntry entry = getEntry(index);
+            if (entry == null || entry instanceof UnreadableEntry) {
+                return false;
+            }
+            if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
+                manager.add(configurationOf(entry));
+                soleVoter = isSelfAlone(entry);
+                found.add(configurationOf(entry));
+            }
+        }
+        configurations = List.copyOf(found);
+        return true;
+    }
+
+    private static ConfigurationEntry configurationOf(LogEntry entry) {
+        Configuration old = entry.getOldPeers() == null
+                ? new Configuration()
+                : new Configuration(entry.getOldPeers(), entry.getOldLearners());
+        return new ConfigurationEntry(
+                new LogId(entry.getId().getIndex(), entry.getId().getTerm()),
+                new Configuration(entry.getPeers(), entry.getLearners()),
+                old);
+    }
+
+    private boolean isSelfAlone(LogEntry configuration) {
+        List<PeerId> old = configuration.getOldPeers();
+        return (old == null || old.isEmpty())
+                && configuration.getPeers().size() == 1
+                && configuration.getPeers().get(0).getEndpoint().equals(self.getEndpoint());
+    }
+
+    @Override
+    public long getFirstLogIndex() {
+        return log.firstIndex();
+    }
+
+    @Override
+    public long getLastLogIndex() {
+        return log.lastIndex();
+    }
+
+    @Override
+    public @Nullable LogEntry getEntry(long index) {
+        LogEntry known = recent.get(index);
+        if (known != null) {
+            return known;
+        }
+        try {
+            LogRecord found = log.read(index);
+            return found == null ? null : decode(index, found);
+        } catch (IOException | RuntimeException e) {
+            fatal.report(String.format(Locale.ROOT, "entry %d of the raft log cannot be read", index), e);
+            return new UnreadableEntry(index, log.termAt(index), e);
+        }
+    }
+
+    @Override
+    @Deprecated
+    public long getTerm(long index) {
+        return log.termAt(index);
+    }
+
+    @Override
+    public boolean appendEntry(LogEntry entry) {
+        return appendEntries(List.of(entry)) == 1;
+    }
+
+    @Override
+    public int appendEntries(List<LogEntry> entries) {
+        if (entries.isEmpty()) {
+            return 0;
+        }
+        try {
+            List<LogRecord> records = new ArrayList<>(entries.size());
+            List<ConfigurationEntry> added = new ArrayList<>(0);
+            for (LogEntry entry : entries) {
+                records.add(encode(entry));
+                if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
+                    soleVoter = isSelfAlone(entry);
+                    added.add(configurationOf(entry));
+                }
+            }
+            log.append(entries.get(0).getId().getIndex(), records);
+            if (soleVoter) {
+                recent.clear(); // there is nobody to send them to, but for learners
+            } else {
+                entries.forEach(recent::add);
+            }
+            if (!added.isEmpty()) {
+                added.addAll(0, configurations);
+                configurations = List.copyOf(added);
+            }
+            return entries.size();
+        } catch (IOException | RuntimeException e) {
+            fatal.report("raft log cannot be written", e);
+            return 0;
+        }
+    }
+
+    @Override
+    public boolean truncatePrefix(long firstIndexKept) {
+        recent.dropBefore(firstIndexKept);
+        keepConfigurations(index -> index >= firstIndexKept);
+        return change("cut at its start", () -> log.truncatePrefix(firstIndexKept));
+    }
+
+    @Override
+    public boolean truncateSuffix(long lastIndexKept) {
+        soleVoter = false;
+        recent.dropAfter(lastIndexKept);
+        keepConfigurations(index -> index <= lastIndexKept);
+        return change("cut at its end", () -> log.truncateSuffix(lastIndexKept));
+    }
+
+    @Override
+    public boolean reset(long nextLogIndex) {
+        soleVoter = false;
+        recent.clear();
+        configurations = List.of();
+        return change("reset", () -> log.reset(nextLogIndex));
+    }
+
+    private void keepConfigurations(LongPredicate kept) {
+        configurations = configurations.stream()
+                .filter(each -> kept.test(each.getId().getIndex()))
+                .toList();
+    }
+
+    private interface Change {
+        void run() throws IOException;
+    }
+
+    private boolean change(String what, Change change) {
+        try {
+            change.run();
+            return true;
+        } catch (IOException | RuntimeException e) {
+            fatal.report("raft log cannot be " + what, e);
+            return false;
+        }
+    }
+
+    /** The log is closed by who opened it. */
+    @Override
+    public void shutdown() {}
+
+    /** As the log holds it. */
+    public static LogRecord encode(LogEntry entry) {
+        long checksum = entry.hasChecksum() ? entry.getChecksum() : 0;
+        long term = entry.getId().getTerm();
+        return switch (entry.getType()) {
+            case ENTRY_TYPE_DATA -> new LogRecord(term, LogRecord.DATA, checksum, entry.getData());
+            case ENTRY_TYPE_CONFIGURATION -> new LogRecord(term, CONFIGURATION, checksum, encodedByJraft(entry));
+            default -> new LogRecord(term, OTHER, checksum, encodedByJraft(entry));
+        };
+    }
+
+    private static ByteBuffer encodedByJraft(LogEntry entry) {
+        return ByteBuffer.wrap(CODEC.encoder().encode(entry));
+    }
+
+    private LogEntry decode(long index, LogRecord source) throws IOException {
+        if (source.kind() != LogRecord.DATA) {
+            LogEntry entry = CODEC.decoder().decode(source.data().array());
+            if (entry == null || entry.getId().getIndex() != index || entry.isCorrupted()) {
+                throw new IOException(String.format(Locale.ROOT, "entry %d does not decode", index));
+            }
+            return entry;
+        }
+        LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_DATA);
+        entry.setId(new LogId(index, source.term()));
+        entry.setData(source.data());
+        if (source.checksum() != 0) {
+            entry.setChecksum(source.checksum());
+        }
+        return entry;
+    }
+}

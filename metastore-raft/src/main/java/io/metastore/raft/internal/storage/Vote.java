@@ -1,0 +1,116 @@
+package io.metastore.raft.internal.storage;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Locale;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a member must not forget: its term, and whom it voted for in it. One line of text with a checksum; a new one
+ * takes the place of the old whole, and is on the device before anyone is told.
+ *
+ * @param votedFor jraft's name of a member
+ */
+public record Vote(long term, String votedFor) {
+
+    private static final Logger log = LoggerFactory.getLogger(Vote.class);
+
+    private static final String FILE_NAME = "vote";
+    private static final String NEXT_FILE_NAME = "vote.tmp";
+    /** More than any vote has. */
+    private static final int ROOM_BYTES = 512;
+
+    /** Whether this member has had a term. */
+    public static boolean exists(Path dir) {
+        return Files.exists(dir.resolve(FILE_NAME));
+    }
+
+    /** Null if this member has not had a term yet. */
+    public static @Nullable Vote read(Path dir) throws IOException {
+        Path file = dir.resolve(FILE_NAME);
+        if (!Files.exists(file)) {
+            return null;
+        }
+        String line = Files.readString(file, StandardCharsets.ISO_8859_1);
+        String[] fields = line.split(" ", -1);
+        try {
+            if (fields[1].matches("\\?{1,18}") && line(fields[1], fields[2]).equals(line)) {
+                return afterUnknownTerm(file, fields[1].length());
+            }
+            Vote vote = new Vote(Long.parseLong(fields[1]), fields[2]);
+            if (vote.line().equals(line)) {
+                return vote;
+            }
+        } catch (NumberFormatException | IndexOutOfBoundsException e) {
+            throw damaged(file);
+        }
+        throw damaged(file);
+    }
+
+    /**
+     * Under a locale with non-ASCII digits, earlier versions wrote a question mark for each digit of the term. The member cannot
+     * have voted in a term with more digits, and moving to a later term is always safe.
+     */
+    private static Vote afterUnknownTerm(Path file, int digits) {
+        long term = Long.parseLong("1" + "0".repeat(digits));
+        log.warn("the stored term has unreadable digits, continuing in a later term file={} term={}", file, term);
+        return new Vote(term, PeerId.emptyPeer().toString());
+    }
+
+    private static IOException damaged(Path file) {
+        return new IOException(
+                "raft meta data is damaged: %s is not what was written; this member cannot know whom it voted for"
+                        .formatted(file));
+    }
+
+    public void write(Path dir, boolean fsync) throws IOException {
+        Path next = dir.resolve(NEXT_FILE_NAME);
+        try (FileChannel channel = FileChannel.open(next, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            ByteBuffer bytes = ByteBuffer.wrap(line().getBytes(StandardCharsets.ISO_8859_1));
+            while (bytes.hasRemaining()) {
+                channel.write(bytes);
+            }
+            channel.truncate(bytes.position()); // not before: that would give the room away
+            if (fsync) {
+                channel.force(true);
+            }
+        }
+        Files.move(next, dir.resolve(FILE_NAME), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        if (fsync) {
+            Directories.force(dir);
+        }
+        takeRoom(dir);
+    }
+
+    /** Takes the room for the next vote: an election may come when the disk is full. */
+    static void takeRoom(Path dir) {
+        Path next = dir.resolve(NEXT_FILE_NAME);
+        try {
+            Files.deleteIfExists(next); // what a crash left there is not written over
+            Files.write(next, new byte[ROOM_BYTES]);
+        } catch (IOException none) {
+            log.warn("there is no room for the next vote in {}", dir, none);
+        }
+    }
+
+    private String line() {
+        return line(Long.toString(term), votedFor);
+    }
+
+    private static String line(String term, String votedFor) {
+        String content = "vote " + term + " " + votedFor;
+        CRC32C crc = new CRC32C();
+        crc.update(content.getBytes(StandardCharsets.ISO_8859_1));
+        return String.format(Locale.ROOT, "%s %08x\n", content, crc.getValue());
+    }
+}

@@ -1,0 +1,84 @@
+package io.metastore.raft.internal.storage;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.option.RaftMetaStorageOptions;
+import com.alipay.sofa.jraft.storage.RaftMetaStorage;
+import io.metastore.raft.internal.runtime.FatalErrors;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Locale;
+
+/** jraft's view of the {@link Vote}; called under the lock of its node. A vote that cannot be kept is fatal. */
+public final class VoteStorage implements RaftMetaStorage {
+
+    private final Path dir;
+    private final boolean fsync;
+    private final FatalErrors fatal;
+
+    private long term;
+    private PeerId votedFor = PeerId.emptyPeer();
+    private boolean failed;
+
+    public VoteStorage(Path dir, boolean fsync, FatalErrors fatal) {
+        this.dir = dir;
+        this.fsync = fsync;
+        this.fatal = fatal;
+    }
+
+    @Override
+    public boolean init(RaftMetaStorageOptions options) {
+        try {
+            Vote vote = Vote.read(dir);
+            Vote.takeRoom(dir);
+            if (vote != null) {
+                term = vote.term();
+                return votedFor.parse(vote.votedFor());
+            }
+            return true;
+        } catch (IOException e) {
+            fatal.report("the vote cannot be read", e);
+            return false;
+        }
+    }
+
+    @Override
+    public void shutdown() {}
+
+    @Override
+    public boolean setTerm(long newTerm) {
+        return setTermAndVotedFor(newTerm, votedFor);
+    }
+
+    @Override
+    public long getTerm() {
+        return term;
+    }
+
+    @Override
+    public boolean setVotedFor(PeerId peer) {
+        return setTermAndVotedFor(term, peer);
+    }
+
+    @Override
+    public PeerId getVotedFor() {
+        return votedFor;
+    }
+
+    @Override
+    public boolean setTermAndVotedFor(long newTerm, PeerId peer) {
+        if (failed) {
+            return false;
+        }
+        term = newTerm;
+        votedFor = peer.copy();
+        try {
+            new Vote(newTerm, peer.toString()).write(dir, fsync);
+            return true;
+        } catch (IOException e) {
+            // What is on the device now, nobody knows.
+            failed = true;
+            fatal.report(String.format(Locale.ROOT, "the vote of term %d cannot be kept", newTerm), e);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.metastore.raft.internal.workaround;
+
+import com.alipay.sofa.jraft.rpc.RpcRequests;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+
+/** Reflective access to private members of jraft. Callers look them up at startup, so an incompatible version fails there. */
+public final class JraftInternals {
+
+    private JraftInternals() {}
+
+    static Field field(Class<?> owner, String name) {
+        try {
+            Field field = owner.getDeclaredField(name);
+            field.setAccessible(true);
+            return field;
+        } catch (NoSuchFieldException e) {
+            throw unsupported(e);
+        }
+    }
+
+    static Method method(Class<?> owner, String name, Class<?>... parameters) {
+        try {
+            Method method = owner.getDeclaredMethod(name, parameters);
+            method.setAccessible(true);
+            return method;
+        } catch (NoSuchMethodException e) {
+            throw unsupported(e);
+        }
+    }
+
+    static IllegalStateException unsupported(ReflectiveOperationException cause) {
+        return new IllegalStateException("this version of jraft-core is not supported: " + cause, cause);
+    }
+
+    /** jraft tells a probe from a heartbeat by data that is there and empty. */
+    public static boolean isHeartbeat(RpcRequests.AppendEntriesRequest append) {
+        return append.getEntriesCount() == 0 && !append.hasData();
+    }
+}

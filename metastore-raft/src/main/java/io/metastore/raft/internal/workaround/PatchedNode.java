@@ -1,0 +1,158 @@
+package io.metastore.raft.internal.workaround;
+
+import static io.metastore.raft.internal.workaround.JraftInternals.field;
+import static io.metastore.raft.internal.workaround.JraftInternals.method;
+import static io.metastore.raft.internal.workaround.JraftInternals.unsupported;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.ConfigurationEntry;
+import com.alipay.sofa.jraft.core.BallotBox;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
+import com.alipay.sofa.jraft.util.RepeatedTimer;
+import com.google.protobuf.Message;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.concurrent.locks.StampedLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** jraft's node, corrected where version 1.4.1 departs from Raft. Thread-safe. */
+public final class PatchedNode extends NodeImpl {
+
+    private static final Logger log = LoggerFactory.getLogger(PatchedNode.class);
+
+    private final Field ballotBoxField = field(NodeImpl.class, "ballotBox");
+    private final Field electionTimerField = field(NodeImpl.class, "electionTimer");
+    private final Field commitIndexField = field(BallotBox.class, "lastCommittedIndex");
+    private final Field commitLockField = field(BallotBox.class, "stampedLock");
+    private final Method getConf = method(NodeImpl.class, "getConf");
+
+    public PatchedNode(String group, PeerId self) {
+        super(group, self);
+    }
+
+    @Override
+    public boolean init(NodeOptions options) {
+        if (!super.init(options)) {
+            return false;
+        }
+        try {
+            if (getCurrentConf().size() == 1 && !isLeader()) {
+                resetCommitIndex();
+            }
+            if (getCurrentConf().getLearners().contains(getServerId())) {
+                // jraft starts this timer neither for a learner nor on its promotion, so the new voter would never
+                // campaign. On a learner, a timeout only clears the leader.
+                ((RepeatedTimer) electionTimerField.get(this)).start();
+            }
+        } catch (IllegalAccessException e) {
+            throw unsupported(e);
+        }
+        return true;
+    }
+
+    /**
+     * With one voter, {@code initBallotBox} takes the whole log for committed, even on other members. Those would apply nothing
+     * until the leader's commit index exceeds their last index, which never happens in an idle cluster.
+     */
+    private void resetCommitIndex() throws IllegalAccessException {
+        long applied = getLastAppliedLogIndex();
+        StampedLock lock = (StampedLock) commitLockField.get(ballotBox());
+        long stamp = lock.writeLock();
+        try {
+            commitIndexField.setLong(ballotBox(), applied);
+        } finally {
+            lock.unlockWrite(stamp);
+        }
+    }
+
+    /**
+     * Raft's commit index. {@link #getLastCommittedIndex} advances only when the apply thread starts a batch or loads a snapshot.
+     *
+     * @throws IllegalStateException if the node has failed or stopped
+     */
+    public long commitIndex() {
+        return Math.max(getLastCommittedIndex(), ballotBox().getLastCommittedIndex());
+    }
+
+    private BallotBox ballotBox() {
+        try {
+            return (BallotBox) ballotBoxField.get(this);
+        } catch (IllegalAccessException e) {
+            throw unsupported(e);
+        }
+    }
+
+    /** The latest configuration with its log index and, during joint consensus, the old voters. */
+    public ConfigurationEntry latestConfiguration() {
+        try {
+            return (ConfigurationEntry) getConf.invoke(this);
+        } catch (ReflectiveOperationException e) {
+            throw unsupported(e);
+        }
+    }
+
+    /**
+     * Decides by term, log and leader lease only (Ongaro's thesis, 4.1). jraft also requires the candidate to be a voter in the
+     * local configuration, so a member that missed a promotion could block every election. A pre-vote is not recorded, which
+     * makes it safe to evaluate under a known voter's name.
+     */
+    @Override
+    public Message handlePreVoteRequest(RequestVoteRequest request) {
+        List<PeerId> voters = getCurrentConf().getPeers();
+        PeerId candidate = new PeerId();
+        if (!candidate.parse(request.getServerId()) || latestConfiguration().contains(candidate)) {
+            return super.handlePreVoteRequest(request);
+        }
+        if (voters.isEmpty()) {
+            return preVoteWithEmptyLog(request);
+        }
+        PeerId known = voters.get(0);
+        log.info("pre-vote from outside the local configuration candidate={} evaluatedAs={}", candidate, known);
+        return super.handlePreVoteRequest(
+                request.toBuilder().setServerId(known.toString()).build());
+    }
+
+    /** A joining member has no configuration until it receives its first entry, so any candidate's log is up to date. */
+    private Message preVoteWithEmptyLog(RequestVoteRequest request) {
+        Message response = super.handlePreVoteRequest(request);
+        if (response instanceof RequestVoteResponse rejection && !rejection.hasErrorResponse()) {
+            boolean granted = getLeaderId() == null && request.getTerm() >= rejection.getTerm();
+            return rejection.toBuilder().setGranted(granted).build();
+        }
+        return response;
+    }
+
+    @Override
+    public void handleReadIndexRequest(ReadIndexRequest request, RpcResponseClosure<ReadIndexResponse> done) {
+        readLock.lock();
+        try {
+            if (isLeader(false) && !canServeReadIndex()) {
+                done.run(new Status(RaftError.EAGAIN, "the configuration is not committed yet"));
+            } else {
+                ReadIndexHeartbeats.send(() -> super.handleReadIndexRequest(request, done));
+            }
+        } finally {
+            readLock.unlock();
+        }
+    }
+
+    /**
+     * jraft counts the leader towards the quorum even while it is being removed. With one voter, it also skips the check that the
+     * leader has committed an entry of its term; the first such entry is the configuration.
+     */
+    private boolean canServeReadIndex() {
+        ConfigurationEntry latest = latestConfiguration();
+        return latest.getConf().contains(getServerId())
+                && (latest.getConf().size() > 1 || latest.getId().getIndex() <= commitIndex());
+    }
+}

@@ -1,0 +1,242 @@
+package io.metastore.raft.internal.rpc;
+
+import static io.metastore.raft.LocalGroup.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.rpc.RaftServerService;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.raft.CounterMachine;
+import io.metastore.raft.InProcessNetwork;
+import io.metastore.raft.PeerTransport;
+import io.metastore.raft.RaftConfig;
+import io.metastore.raft.RaftNode;
+import io.metastore.raft.RaftObserver;
+import io.metastore.raft.internal.runtime.PeerIds;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A follower whose leader is the test. */
+@Timeout(60)
+@Tag("member")
+class PeerRequestsTest {
+
+    private static final String GROUP = "local";
+    private static final long FOLLOWER = 1;
+    private static final long LEADER = 2;
+
+    @TempDir
+    Path dir;
+
+    private final InProcessNetwork network = new InProcessNetwork();
+    private final PeerTransport.Client leader = network.connect(LEADER);
+    /** Whoever writes the log waits for it. */
+    private volatile CountDownLatch disk = new CountDownLatch(0);
+
+    private final RaftObserver slowDisk = (RaftObserver) Proxy.newProxyInstance(
+            RaftObserver.class.getClassLoader(), new Class<?>[] {RaftObserver.class}, (proxy, method, arguments) -> {
+                disk.await();
+                return null;
+            });
+    private final CounterMachine machine = new CounterMachine();
+    private RaftNode follower;
+
+    @BeforeEach
+    void start() throws Exception {
+        RaftConfig config = RaftConfig.of(GROUP, FOLLOWER, List.of(FOLLOWER, LEADER), dir)
+                .withTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(1))
+                .withTransport(network);
+        follower = RaftNode.start(config, machine, (what, cause) -> {}, slowDisk);
+    }
+
+    @AfterEach
+    void close() {
+        disk.countDown();
+        follower.close();
+        leader.close();
+    }
+
+    private static AppendEntriesRequest.Builder after(long entry) {
+        return AppendEntriesRequest.newBuilder()
+                .setGroupId(GROUP)
+                .setServerId(PeerIds.of(LEADER).toString())
+                .setPeerId(PeerIds.of(FOLLOWER).toString())
+                .setTerm(1)
+                .setPrevLogIndex(entry)
+                .setPrevLogTerm(Math.min(1, entry))
+                .setCommittedIndex(0)
+                .setData(ByteString.EMPTY);
+    }
+
+    private static AppendEntriesRequest entryAfter(long entry) {
+        return after(entry)
+                .addEntries(EntryMeta.newBuilder()
+                        .setTerm(1)
+                        .setType(EntryType.ENTRY_TYPE_DATA)
+                        .setDataLen(Long.BYTES))
+                .setData(ByteString.copyFrom(new byte[Long.BYTES]))
+                .build();
+    }
+
+    private CompletableFuture<AppendEntriesResponse> call(AppendEntriesRequest request) {
+        PeerMethods.Method method = PeerMethods.of(request);
+        CompletableFuture<AppendEntriesResponse> answer = new CompletableFuture<>();
+        leader.call(FOLLOWER, method.name(), request.toByteArray(), 10_000, new PeerTransport.Reply() {
+            @Override
+            public void answered(byte[] body) {
+                try {
+                    answer.complete((AppendEntriesResponse) method.parseResponse(body));
+                } catch (InvalidProtocolBufferException e) {
+                    answer.completeExceptionally(e);
+                }
+            }
+
+            @Override
+            public void failed(Exception why) {
+                answer.completeExceptionally(why);
+            }
+        });
+        return answer;
+    }
+
+    /** Else the leader would take the follower for one that does not answer, again and again, for minutes. */
+    @Test
+    void answersOnANewConnectionWhateverAnOldOneHasLeft() throws Exception {
+        disk = new CountDownLatch(1);
+        CompletableFuture<AppendEntriesResponse> lost = call(entryAfter(0));
+        eventually("the entry", () -> follower.lastLogIndex() == 1);
+        leader.disconnect(FOLLOWER);
+
+        AppendEntriesResponse found = call(after(0).build()).get(20, TimeUnit.SECONDS);
+        assertThat(found.getSuccess()).isTrue();
+        assertThat(lost).as("while the disk is busy").isNotDone();
+        disk.countDown();
+
+        // Written after the one that was lost, so answered after it.
+        assertThat(call(entryAfter(1)).get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+    }
+
+    /** Others may have agreed on it before. If this member ended then, its state would be ahead of its log. */
+    @Test
+    void appliesAnEntryWhenItsOwnLogHasIt() throws Exception {
+        disk = new CountDownLatch(1);
+        CompletableFuture<AppendEntriesResponse> written = call(entryAfter(0));
+        eventually("the entry", () -> follower.lastLogIndex() == 1);
+
+        // A heartbeat: it is answered while the disk is busy.
+        AppendEntriesRequest told = after(1).clearData().setCommittedIndex(1).build();
+        for (int i = 0; i < 20; i++) {
+            assertThat(call(told).get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+        }
+        assertThat(machine.appliedIndex()).isZero();
+        disk.countDown();
+
+        assertThat(written.get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+        eventually("it is applied", () -> machine.appliedIndex() == 1);
+    }
+
+    @Test
+    void respondsToEveryRequestThatArrivesDuringADiskStall() throws Exception {
+        disk = new CountDownLatch(1);
+        List<CompletableFuture<AppendEntriesResponse>> responses = new ArrayList<>();
+        responses.add(call(entryAfter(0)));
+        for (int probe = 0; probe < 100; probe++) {
+            responses.add(call(after(0).build()));
+        }
+        responses.add(call(entryAfter(1)));
+        eventually("both entries", () -> follower.lastLogIndex() == 2);
+
+        disk.countDown();
+
+        for (var response : responses) {
+            assertThat(response.get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+        }
+    }
+
+    @Test
+    void doesNotAcknowledgeAResentEntryBeforeItIsDurable() throws Exception {
+        disk = new CountDownLatch(1);
+        var first = call(entryAfter(0));
+        var resent = call(entryAfter(0));
+        for (int i = 0; i < 20; i++) {
+            call(after(1).clearData().build()).get(20, TimeUnit.SECONDS);
+        }
+        assertThat(first).isNotDone();
+        assertThat(resent).isNotDone();
+
+        disk.countDown();
+
+        assertThat(resent.get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+    }
+
+    @Test
+    void commitIndexAdvancesWhileTheApplyThreadIsBlocked() throws Exception {
+        disk = new CountDownLatch(1);
+        for (long index = 1; index <= 20; index++) {
+            var unused = call(entryAfter(index - 1));
+            call(after(index).clearData().setCommittedIndex(index).build()).get(20, TimeUnit.SECONDS);
+
+            assertThat(follower.committedIndex()).isEqualTo(index);
+        }
+        assertThat(follower.appliedIndex()).isZero();
+    }
+
+    private static boolean grantsPreVoteToUnknownCandidate(long term, long lastIndex) {
+        var node = (RaftServerService) NodeManager.getInstance().get(GROUP, PeerIds.of(FOLLOWER));
+        var request = RequestVoteRequest.newBuilder()
+                .setGroupId(GROUP)
+                .setServerId(PeerIds.of(9).toString())
+                .setPeerId(PeerIds.of(FOLLOWER).toString())
+                .setPreVote(true)
+                .setTerm(term)
+                .setLastLogTerm(1)
+                .setLastLogIndex(lastIndex)
+                .build();
+        return ((RequestVoteResponse) node.handlePreVoteRequest(request)).getGranted();
+    }
+
+    @Test
+    void decidesAPreVoteByLeaderTermAndLog() throws Exception {
+        var configuration = EntryMeta.newBuilder()
+                .setTerm(1)
+                .setType(EntryType.ENTRY_TYPE_CONFIGURATION)
+                .addPeers(PeerIds.of(FOLLOWER).toString())
+                .addPeers(PeerIds.of(LEADER).toString());
+        call(after(0).addEntries(configuration).build()).get(20, TimeUnit.SECONDS);
+        assertThat(grantsPreVoteToUnknownCandidate(2, 1)).as("live leader").isFalse();
+        follower.close();
+        start();
+
+        assertThat(grantsPreVoteToUnknownCandidate(2, 0)).as("shorter log").isFalse();
+        assertThat(grantsPreVoteToUnknownCandidate(0, 1)).as("older term").isFalse();
+        assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
+    }
+
+    @Test
+    void grantsAPreVoteBeforeItHasAConfiguration() throws Exception {
+        follower.close();
+        follower = RaftNode.start(
+                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network), machine, (what, cause) -> {});
+
+        assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
+    }
+}

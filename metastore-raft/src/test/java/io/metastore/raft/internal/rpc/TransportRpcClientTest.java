@@ -1,0 +1,216 @@
+package io.metastore.raft.internal.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.rpc.InvokeCallback;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.metastore.raft.PeerTransport;
+import io.metastore.raft.RaftObserver;
+import io.metastore.raft.internal.node.JraftSettings;
+import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import io.metastore.raft.internal.workaround.JraftThreads;
+import java.net.ConnectException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Calls of a leader. The test answers them, on its own thread. */
+@Timeout(30)
+class TransportRpcClientTest {
+
+    static {
+        // As a member does: jraft reads them once in a JVM, and other tests come after this one.
+        JraftSettings.beforeFirstUse();
+        JraftThreads.letIdleOnesEnd();
+    }
+
+    private static final long LEADER = 1;
+    private static final long FOLLOWER = 2;
+    private static final byte[] YES = answer(true);
+    private static final byte[] NO = answer(false);
+
+    private final Queue<PeerTransport.Reply> calls = new ArrayDeque<>();
+
+    /** Of those that were not made as other calls are. */
+    private int callsWithEntries;
+
+    /** What jraft is told on another thread. */
+    private final Queue<Runnable> handedOver = new ArrayDeque<>();
+
+    private final List<Object> told = new ArrayList<>();
+    private final PeerProgress progress = new PeerProgress();
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
+
+    @AfterEach
+    void stop() {
+        timer.shutdownNow();
+    }
+
+    private static byte[] answer(boolean success) {
+        return AppendEntriesResponse.newBuilder()
+                .setTerm(1)
+                .setSuccess(success)
+                .build()
+                .toByteArray();
+    }
+
+    private final class Wire implements PeerTransport, PeerTransport.Client {
+
+        private final boolean ownThreads;
+
+        Wire(boolean ownThreads) {
+            this.ownThreads = ownThreads;
+        }
+
+        @Override
+        public boolean hasOwnThreads() {
+            return ownThreads;
+        }
+
+        @Override
+        public AutoCloseable listen(long self, Service service) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Client connect(long self) {
+            return this;
+        }
+
+        @Override
+        public boolean reachable(long member) {
+            return true;
+        }
+
+        @Override
+        public boolean awaitReachable(long member, long timeoutMillis) {
+            return true;
+        }
+
+        @Override
+        public void call(long member, String method, byte[] body, long timeoutMillis, Reply reply) {
+            calls.add(reply);
+        }
+
+        @Override
+        public void callWithEntries(long member, String method, byte[] body, long timeoutMillis, Reply reply) {
+            callsWithEntries++;
+            calls.add(reply);
+        }
+
+        @Override
+        public void disconnect(long member) {}
+
+        @Override
+        public void close() {}
+    }
+
+    /** Has the follower told that entries up to {@code committed} are agreed on, where it has all up to the fifth. */
+    private PeerTransport.Reply call(boolean ownThreads, long committed) {
+        return call(ownThreads, after(5, committed).build());
+    }
+
+    private static AppendEntriesRequest.Builder after(long entry, long committed) {
+        return AppendEntriesRequest.newBuilder()
+                .setGroupId("local")
+                .setServerId(PeerIds.of(LEADER).toString())
+                .setPeerId(PeerIds.of(FOLLOWER).toString())
+                .setTerm(1)
+                .setPrevLogIndex(entry)
+                .setPrevLogTerm(1)
+                .setCommittedIndex(committed);
+    }
+
+    private PeerTransport.Reply call(boolean ownThreads, Message request) {
+        TransportRpcClient client = new TransportRpcClient();
+        client.init(new MemberNodeOptions(
+                LEADER,
+                new Wire(ownThreads),
+                progress,
+                new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
+                new InstallSnapshotBackoff(timer, () -> {})));
+        InvokeCallback callback = new InvokeCallback() {
+            @Override
+            public void complete(Object result, Throwable failure) {
+                told.add(failure == null ? result : failure);
+            }
+
+            @Override
+            public Executor executor() {
+                return handedOver::add;
+            }
+        };
+        client.invokeAsync(PeerIds.of(FOLLOWER).getEndpoint(), request, null, callback, 1000);
+        return calls.remove();
+    }
+
+    @Test
+    void aShortCallThatSucceedsWakesNoOtherThread() {
+        call(true, 5).answered(YES);
+        assertThat(told).hasSize(1);
+        assertThat(handedOver).isEmpty();
+    }
+
+    @Test
+    void whatMayTakeLongIsLeftToAnotherThread() {
+        call(true, 5).answered(NO);
+        call(true, 5).answered(new byte[] {1});
+        call(true, 5).failed(new ConnectException("away"));
+        call(true, 6).answered(YES);
+        call(false, 5).answered(YES);
+        assertThat(told).isEmpty();
+        assertThat(handedOver).hasSize(5);
+
+        handedOver.forEach(Runnable::run);
+        assertThat(told).hasSize(5);
+    }
+
+    /** On a slow network it takes long until entries have arrived, and the leader has lost its lead by then. */
+    @Test
+    void heartbeatsAndReadsDoNotWaitForEntries() {
+        call(true, 5);
+        call(true, ReadIndexRequest.getDefaultInstance());
+        assertThat(callsWithEntries).isZero();
+
+        call(true, after(5, 5).addEntries(EntryMeta.getDefaultInstance()).buildPartial());
+        call(true, after(5, 5).setData(ByteString.EMPTY).build()); // looks which entries the other has
+        call(true, TimeoutNowRequest.getDefaultInstance());
+        assertThat(callsWithEntries).isEqualTo(3);
+    }
+
+    /** jraft's follower believes of no more than it was sent, or is known to have, that it is agreed on. */
+    @Test
+    void aMemberCanBeToldOfAnEntryWhenJraftHasHeardThatItHasIt() {
+        progress.tell((index, known) -> told.add("has " + index + " knows " + known));
+        EntryMeta sixth = EntryMeta.newBuilder()
+                .setTerm(1)
+                .setType(EntryType.ENTRY_TYPE_DATA)
+                .build();
+        PeerTransport.Reply entry = call(true, after(5, 5).addEntries(sixth).build());
+        call(true, 6);
+        assertThat(progress.canBeTold(FOLLOWER, 6)).as("it has not answered").isFalse();
+
+        entry.answered(YES);
+        assertThat(told).hasSize(2);
+        assertThat(told.get(1)).isEqualTo("has 6 knows 5");
+        assertThat(progress.canBeTold(FOLLOWER, 6)).isTrue();
+
+        call(true, after(6, 6).build());
+        assertThat(progress.canBeTold(FOLLOWER, 6)).isFalse();
+    }
+}

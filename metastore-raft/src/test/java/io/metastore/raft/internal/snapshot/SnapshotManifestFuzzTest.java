@@ -1,0 +1,58 @@
+package io.metastore.raft.internal.snapshot;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import com.code_intelligence.jazzer.junit.FuzzTest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A manifest comes from another member. Whatever it holds, it is refused or names files inside of its snapshot only. */
+class SnapshotManifestFuzzTest {
+
+    private static final Path SNAPSHOT = Path.of("/data/snapshot");
+
+    static Stream<byte[]> seeds() {
+        return Stream.of("state/CURRENT", "state/../../CURRENT", "/etc/passwd")
+                .map(name -> "metastore-snapshot 1\nindex 7\nterm 2\nfile 0000abcd 16 %s\n".formatted(name))
+                .map(text -> text.getBytes(UTF_8));
+    }
+
+    @Test
+    void whatEarlierSearchesKept() throws IOException {
+        for (String line : Files.readAllLines(Path.of("src/test/corpus/manifest.base64"))) {
+            assertThatCode(() -> manifest(Base64.getDecoder().decode(line)))
+                    .as(line)
+                    .doesNotThrowAnyException();
+        }
+    }
+
+    @MethodSource("seeds")
+    @FuzzTest
+    void manifest(byte[] body) {
+        SnapshotManifest manifest;
+        try {
+            manifest = SnapshotManifest.parse(sealed(body), "manifest");
+        } catch (IOException refused) {
+            return;
+        }
+        assertThat(manifest.files().keySet())
+                .allMatch(name -> SNAPSHOT.resolve(name).normalize().startsWith(SNAPSHOT));
+    }
+
+    /** No search would find the checksum, and so nothing behind its check. */
+    private static byte[] sealed(byte[] body) {
+        CRC32C crc = new CRC32C();
+        crc.update(body);
+        byte[] end = "end %08x\n".formatted(crc.getValue()).getBytes(UTF_8);
+        return ByteBuffer.allocate(body.length + end.length).put(body).put(end).array();
+    }
+}

@@ -1,0 +1,181 @@
+package io.metastore.raft.internal.workaround;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import io.metastore.raft.CommittedEntry;
+import io.metastore.raft.CounterMachine;
+import io.metastore.raft.LocalGroup;
+import io.metastore.raft.PeerTransport;
+import io.metastore.raft.RaftException;
+import io.metastore.raft.RaftMembers;
+import io.metastore.raft.Wiretap;
+import io.metastore.raft.internal.runtime.PeerIds;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Reads at followers, when the leader's heartbeats have just begun to get lost: jraft's lease would still let all of them pass. */
+@Timeout(90)
+@Tag("member")
+class FollowerReadIndexPolicyTest {
+
+    @TempDir
+    Path dir;
+
+    private LocalGroup group;
+    private long leader;
+    private long follower;
+    private volatile boolean heartbeatsAreLost;
+    private final AtomicInteger questions = new AtomicInteger();
+    private final Map<Long, CompletableFuture<Void>> applyGoesOn = new ConcurrentHashMap<>();
+
+    private void start(int members) throws Exception {
+        group = new LocalGroup(dir, members);
+        group.electionTimeout = Duration.ofSeconds(2);
+        LongStream.rangeClosed(1, members).forEach(id -> group.run(id, heldOnRequest(id)));
+        group.transport = new Wiretap(group.network, call -> {
+            if (call.method().equals("ReadIndex")) {
+                questions.incrementAndGet();
+            }
+            if (!heartbeatsAreLost || !call.method().equals("AppendEntries")) {
+                call.passOn();
+            }
+        });
+        group.startAll().awaitAgreement();
+        leader = group.awaitLeader();
+        follower = group.awaitFollower();
+    }
+
+    private CounterMachine heldOnRequest(long id) {
+        return new CounterMachine() {
+            @Override
+            public void apply(List<CommittedEntry> batch) {
+                super.apply(batch);
+                applyGoesOn
+                        .getOrDefault(id, CompletableFuture.completedFuture(null))
+                        .join();
+            }
+        };
+    }
+
+    @AfterEach
+    void close() {
+        applyGoesOn.values().forEach(held -> held.complete(null));
+        group.close();
+        assertThat(group.fatal).isEmpty();
+    }
+
+    @Test
+    void ofThreeAFollowerAndItsLeaderNeedNobodyElse() throws Exception {
+        start(3);
+        heartbeatsAreLost = true;
+
+        assertThat(group.read(follower).get(10, TimeUnit.SECONDS))
+                .isEqualTo(group.machine(leader).sum());
+        assertIsRefused(leader);
+    }
+
+    @Test
+    void whileAnEntryIsUnderWayThereIsARound() throws Exception {
+        start(3);
+        long agreed = group.node(leader).lastLogIndex();
+        heartbeatsAreLost = true;
+        group.node(leader).propose(new CounterMachine.Add(1));
+        LocalGroup.eventually("an entry in the log", () -> group.node(leader).lastLogIndex() > agreed);
+
+        assertIsRefused(follower);
+    }
+
+    @Test
+    void ofFourTheyAreNoMajority() throws Exception {
+        start(4);
+        heartbeatsAreLost = true;
+
+        assertIsRefused(follower);
+    }
+
+    @Test
+    void aLearnerIsNoPartOfAMajority() throws Exception {
+        start(3);
+        Set<Long> voters = Set.of(leader, third());
+        group.node(leader).changeMembers(new RaftMembers(voters, Set.of())).get();
+        group.node(leader)
+                .changeMembers(new RaftMembers(voters, Set.of(follower)))
+                .get();
+        group.awaitAgreement();
+        heartbeatsAreLost = true;
+
+        assertIsRefused(follower);
+        assertThat(questions).hasPositiveValue();
+    }
+
+    /** All rests on this: the leader is not told the follower's term. */
+    @Test
+    void whoHasVotedForASuccessorDoesNotAskTheOldLeader() throws Exception {
+        start(3);
+        long term = group.node(leader).leadership().term();
+        applyGoesOn.put(follower, new CompletableFuture<>());
+        group.awaitAgreement();
+        heartbeatsAreLost = true;
+
+        vote(term + 1);
+
+        assertThat(group.node(follower).leadership().leaderMemberId())
+                .as("the apply thread, which is held, has not heard of it")
+                .isEqualTo(leader);
+        assertIsRefused(follower);
+        assertThat(questions).hasValue(0);
+    }
+
+    private void vote(long term) throws Exception {
+        RequestVoteRequest request = RequestVoteRequest.newBuilder()
+                .setGroupId(group.config(follower).group())
+                .setServerId(PeerIds.of(third()).toString())
+                .setPeerId(PeerIds.of(follower).toString())
+                .setTerm(term)
+                .setLastLogTerm(term - 1)
+                .setLastLogIndex(group.node(leader).lastLogIndex())
+                .setPreVote(false)
+                .build();
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        try (PeerTransport.Client candidate = group.network.connect(third())) {
+            candidate.call(follower, "RequestVote", request.toByteArray(), 10_000, new PeerTransport.Reply() {
+                @Override
+                public void answered(byte[] body) {
+                    answer.complete(body);
+                }
+
+                @Override
+                public void failed(Exception why) {
+                    answer.completeExceptionally(why);
+                }
+            });
+            assertThat(RequestVoteResponse.parseFrom(answer.get()).getGranted()).isTrue();
+        }
+    }
+
+    private long third() {
+        return 1 + 2 + 3 - leader - follower;
+    }
+
+    private void assertIsRefused(long member) {
+        assertThatThrownBy(() -> group.read(member).get(10, TimeUnit.SECONDS))
+                .cause()
+                .isInstanceOf(RaftException.Refused.class);
+    }
+}

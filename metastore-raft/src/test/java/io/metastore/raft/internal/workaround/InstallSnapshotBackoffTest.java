@@ -1,0 +1,66 @@
+package io.metastore.raft.internal.workaround;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
+import com.google.protobuf.Message;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(20)
+class InstallSnapshotBackoffTest {
+    private static final Message TAKEN = answer(true, 0);
+    private static final Message REFUSED = answer(false, 0);
+
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
+    private int damaged;
+    private final InstallSnapshotBackoff answers = new InstallSnapshotBackoff(timer, () -> damaged++);
+    private int told;
+
+    @AfterEach
+    void stop() {
+        timer.shutdownNow();
+    }
+
+    private static Message answer(boolean success, int code) {
+        return InstallSnapshotResponse.newBuilder()
+                .setTerm(1)
+                .setSuccess(success)
+                .setErrorResponse(ErrorResponse.newBuilder().setErrorCode(code))
+                .build();
+    }
+
+    @Test
+    void aMemberThatTakesNoneIsSentTheNextLaterAndLater() {
+        assertThat(InstallSnapshotBackoff.pauseMillis(1)).isZero();
+        assertThat(InstallSnapshotBackoff.pauseMillis(2)).isEqualTo(200);
+        assertThat(InstallSnapshotBackoff.pauseMillis(5)).isEqualTo(1600);
+        assertThat(InstallSnapshotBackoff.pauseMillis(1000)).isEqualTo(12_800);
+
+        answers.answered(2, REFUSED, () -> told++);
+        assertThat(told).isEqualTo(1);
+        answers.answered(2, REFUSED, () -> {});
+        assertThat(timer.getQueue()).as("one is held back").hasSize(1);
+        answers.answered(2, TAKEN, () -> told++);
+        answers.answered(2, REFUSED, () -> told++);
+        assertThat(told).as("it begins anew after a success").isEqualTo(3);
+    }
+
+    @Test
+    void oneThatDoesNotAnswerIsNotWaitedFor() {
+        for (int i = 0; i < 10; i++) {
+            answers.answered(2, null, () -> told++);
+        }
+        assertThat(told).isEqualTo(10);
+        assertThat(damaged).isZero();
+    }
+
+    @Test
+    void damageIsTold() {
+        answers.answered(2, answer(false, InstallSnapshotBackoff.CORRUPT.getNumber()), () -> {});
+        assertThat(damaged).isEqualTo(1);
+    }
+}

@@ -1,0 +1,60 @@
+package io.metastore.server.bootstrap;
+
+import io.metastore.server.audit.AuditLog;
+import io.metastore.server.auth.Passwords;
+import io.metastore.server.auth.TokenOptions;
+import io.metastore.server.auth.Tokens;
+import io.metastore.server.config.GoDuration;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.data.StartException;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.interceptor.Auditor;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.server.metrics.binder.MemberMetrics;
+import io.metastore.server.replication.LoopContext;
+import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import org.jspecify.annotations.Nullable;
+
+/** Authentication, authorization and auditing of client calls. */
+record AuthServices(
+        Tokens tokens,
+        Access access,
+        Passwords passwords,
+        @Nullable AuditLog audit,
+        @Nullable Auditor auditor) {
+    private static final Duration AUDIT_REPORT = Duration.ofMinutes(1);
+    /** The number of passwords that one thread can verify at the default cost before their clients time out. */
+    private static final int BCRYPT_QUEUE = 128;
+
+    static AuthServices start(
+            ServerConfig config, StateMachine state, MemberThreads threads, Metrics metrics, Closer closer)
+            throws StartException, IOException {
+        Tokens tokens = tokens(config);
+        Access access = new Access(
+                state.auth(), tokens, config.front().tls().clientCertAuth() ? Access::commonName : connection -> null);
+        AuditLog audit = null;
+        if (config.audit().isPresent()) {
+            audit = closer.register(
+                    AuditLog.start(config.audit().get(), threads.factory("audit"), LoopContext::endOfTurn));
+            MemberMetrics.audit(metrics, audit);
+            threads.repeat(AUDIT_REPORT, audit::report);
+        }
+        Passwords passwords = new Passwords(
+                config.auth().bcryptCost(),
+                threads.pool("bcrypt", Math.max(1, Runtime.getRuntime().availableProcessors() / 2), BCRYPT_QUEUE));
+        return new AuthServices(tokens, access, passwords, audit, audit == null ? null : new Auditor(audit, access));
+    }
+
+    private static Tokens tokens(ServerConfig config) throws StartException {
+        try {
+            return new TokenOptions(text -> GoDuration.parse(text)
+                            .orElseThrow(() -> new IllegalArgumentException("not a duration: " + text)))
+                    .tokens(config.auth(), System::nanoTime, InstantSource.system());
+        } catch (TokenOptions.InvalidOptionsException invalid) {
+            throw new StartException(String.valueOf(invalid.getMessage()), invalid);
+        }
+    }
+}

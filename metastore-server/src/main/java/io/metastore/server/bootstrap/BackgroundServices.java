@@ -1,0 +1,146 @@
+package io.metastore.server.bootstrap;
+
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.raft.RaftNode;
+import io.metastore.server.cluster.ClusterVersionKeeper;
+import io.metastore.server.cluster.InboundPartitionDetector;
+import io.metastore.server.cluster.LeadershipTransfer;
+import io.metastore.server.cluster.Membership;
+import io.metastore.server.cluster.MembershipKeeper;
+import io.metastore.server.cluster.SelfPromotion;
+import io.metastore.server.compaction.AutoCompactor;
+import io.metastore.server.config.CorruptionChecks;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.corruption.CorruptionMonitor;
+import io.metastore.server.corruption.PeerHashes;
+import io.metastore.server.data.SpaceAlarm;
+import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.lease.LargeLeases;
+import io.metastore.server.lease.LeaderLeases;
+import io.metastore.server.lease.LeaseKeeper;
+import io.metastore.server.lease.RaftLeader;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.server.metrics.binder.PeerMetrics;
+import io.metastore.server.peer.PeerNetwork;
+import io.metastore.server.peer.RoundTrips;
+import io.metastore.server.replication.Proposer;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.lease.ExpiryQueue;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Set;
+
+/** A member's background services: membership changes, leadership transfer, lease expiry and the space alarm. */
+record BackgroundServices(
+        Membership membership, LeadershipTransfer handover, LeaseKeeper keeper, LeaderLeases leases, SpaceAlarm space) {
+    private static final Duration MEMBERSHIP_INTERVAL = Duration.ofMillis(100);
+
+    static BackgroundServices start(
+            ServerConfig config,
+            Replica replica,
+            ExpiryQueue expiry,
+            SpaceGuard disk,
+            MemberThreads threads,
+            Metrics metrics,
+            Closer closer) {
+        StateMachine state = replica.state();
+        RaftNode raft = replica.raft();
+        PeerNetwork peers = replica.peers();
+        Proposer replicator = replica.replicator();
+        RoundTrips roundTrips = new PeerMetrics(metrics, peers, replica.memberId()).roundTrips();
+        threads.repeat(RoundTrips.EVERY, roundTrips::measure);
+        LeaseKeeper keeper = closer.register(new LeaseKeeper(
+                expiry,
+                state.leases(),
+                new LargeLeases(state.leases(), replicator::submitAsLeader),
+                new RaftLeader(raft),
+                replicator::submit,
+                threads.replies(),
+                System::nanoTime,
+                new LeaseKeeper.Settings(config.electionTimeout(), config.leaseCheckpoints())));
+        replica.applier().onLeadership(leadership -> keeper.leadershipChanged());
+        keeper.start(threads.factory("lease"));
+        LeaderLeases leases = new LeaderLeases(keeper, raft, peers, config.requestTimeout());
+        threads.repeat(LeaderLeases.RETRY_PAUSE, leases::retry);
+        return new BackgroundServices(
+                startMembership(config, threads, replica),
+                new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
+                keeper,
+                leases,
+                new SpaceAlarm(state, replica.quota(), replicator::submit, disk::isFull, replica.memberId()));
+    }
+
+    private static Membership startMembership(ServerConfig config, MemberThreads threads, Replica replica) {
+        StateMachine state = replica.state();
+        RaftNode raft = replica.raft();
+        Proposer replicator = replica.replicator();
+        MembershipKeeper keeper = new MembershipKeeper(raft, state.members(), replicator::submitNothing);
+        threads.repeat(MEMBERSHIP_INTERVAL, keeper::follow);
+        Membership membership = new Membership(
+                state.members(),
+                raft,
+                replica.peers(),
+                replicator::submit,
+                threads.timer(),
+                new Membership.Settings(
+                        replica.memberId(),
+                        config.maxLearners(),
+                        config.strictReconfigCheck(),
+                        config.requestTimeout(),
+                        InstantSource.system()));
+        if (config.promoteWhenReady()) {
+            SelfPromotion promotion = new SelfPromotion(replica.memberId(), state.members(), membership::promote);
+            threads.repeat(SelfPromotion.INTERVAL, promotion::follow);
+        }
+        return membership;
+    }
+
+    /** Starts the periodic tasks that need a leader and a member that has published its attributes. */
+    void startUpkeep(ServerConfig config, MemberThreads threads, Replica replica, SpaceGuard disk, PeerHashes hashes) {
+        StateMachine state = replica.state();
+        RaftNode raft = replica.raft();
+        Proposer replicator = replica.replicator();
+        ClusterVersionKeeper versions = new ClusterVersionKeeper(
+                state.members(), () -> raft.leadership().ready(), replicator::submit);
+        threads.repeat(ClusterVersionKeeper.INTERVAL, versions::follow);
+        InboundPartitionDetector uncalled = new InboundPartitionDetector(
+                () -> raft.leadership().self() ? raft.members().voters() : Set.of(),
+                replica.peers()::isOneWay,
+                System::nanoTime,
+                () -> handover.beginHandOver().isPresent());
+        threads.repeat(InboundPartitionDetector.INTERVAL, uncalled::follow);
+        disk.check();
+        threads.repeat(Duration.ofSeconds(1), () -> {
+            disk.check();
+            space.follow();
+        });
+        AutoCompactor compactor = new AutoCompactor(
+                config.autoCompaction(),
+                () -> state.store().currentRevision(),
+                () -> raft.leadership().self(),
+                revision -> replicator
+                        .submit(new Command.Compact(CompactionRequest.newBuilder()
+                                .setRevision(revision)
+                                .build()))
+                        .thenApply(outcome -> true));
+        if (!compactor.interval().isZero()) {
+            threads.repeat(compactor.interval(), compactor::tick);
+        }
+        startCorruptionChecks(config, threads, replica, hashes);
+    }
+
+    private static void startCorruptionChecks(
+            ServerConfig config, MemberThreads threads, Replica replica, PeerHashes hashes) {
+        CorruptionChecks checks = config.corruptionChecks();
+        CorruptionMonitor monitor = new CorruptionMonitor(
+                replica.memberId(), replica.state(), replica.raft(), hashes, replica.replicator()::submit);
+        if (!checks.statesEvery().isZero()) {
+            threads.repeat(checks.statesEvery(), monitor::compareStates);
+        }
+        if (!checks.compactionsEvery().isZero()) {
+            threads.repeat(checks.compactionsEvery(), monitor::compareCompactions);
+        }
+    }
+}

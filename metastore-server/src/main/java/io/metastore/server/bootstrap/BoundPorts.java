@@ -1,0 +1,34 @@
+package io.metastore.server.bootstrap;
+
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Resolves port 0 in advertised URLs. */
+final class BoundPorts {
+    private BoundPorts() {}
+
+    /** Replaces each port 0 with the port bound for the URL's host, or else with the first bound port. */
+    static List<URI> in(List<URI> urls, List<SocketAddress> bound) {
+        List<InetSocketAddress> ports = new ArrayList<>();
+        for (SocketAddress address : bound) {
+            if (address instanceof InetSocketAddress port) {
+                ports.add(port);
+            }
+        }
+        return urls.stream()
+                .map(url -> url.getPort() == 0 && !ports.isEmpty() ? withPort(url, ports) : url)
+                .toList();
+    }
+
+    private static URI withPort(URI url, List<InetSocketAddress> ports) {
+        int port = ports.stream()
+                .filter(address -> address.getAddress().getHostAddress().equals(url.getHost()))
+                .findFirst()
+                .orElse(ports.get(0))
+                .getPort();
+        return URI.create(url.getScheme() + "://" + url.getHost() + ":" + port);
+    }
+}

@@ -1,0 +1,253 @@
+package io.metastore.server.bootstrap;
+
+import io.grpc.ManagedChannel;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.metastore.raft.RaftNode;
+import io.metastore.server.config.Listener;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.diagnostics.sampling.Traffic;
+import io.metastore.server.diagnostics.slowlog.SlowCalls;
+import io.metastore.server.diagnostics.stats.StatsEndpoint;
+import io.metastore.server.gateway.Gateway;
+import io.metastore.server.grpc.GrpcServer;
+import io.metastore.server.grpc.Services;
+import io.metastore.server.grpc.interceptor.LeaderMonitor;
+import io.metastore.server.grpc.watch.WatchAccess;
+import io.metastore.server.grpc.watch.WatchService;
+import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.http.Health;
+import io.metastore.server.http.HttpEndpoint;
+import io.metastore.server.metrics.CallMetrics;
+import io.metastore.server.metrics.Scrapes;
+import io.metastore.server.metrics.binder.MemberMetrics;
+import io.metastore.server.replication.ReadGate;
+import io.metastore.server.replication.Replica;
+import io.metastore.server.transport.FileDescriptorQuota;
+import io.metastore.storage.auth.AuthListener;
+import io.metastore.storage.auth.AuthState;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.lease.ExpiryQueue;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.mvcc.PrefixReader;
+import io.metastore.storage.state.StateMachine;
+import io.metastore.storage.watch.WatchHub;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a member's client services and serves them over gRPC, over HTTP and in process. */
+final class ClientServerFactory {
+    private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
+    private static final int READ_QUEUE = 10_000;
+    private static final int DEFRAG_QUEUE = 64;
+
+    private final ServerConfig config;
+    private final Replica replica;
+    private final AuthServices callers;
+    private final BackgroundServices duties;
+    private final MemberThreads threads;
+    private final Instrumentation instrumentation;
+    private final Closer closer;
+    private final SecureRandom random = new SecureRandom();
+
+    ClientServerFactory(
+            ServerConfig config,
+            Replica replica,
+            AuthServices callers,
+            BackgroundServices duties,
+            MemberThreads threads,
+            Instrumentation instrumentation,
+            Closer closer) {
+        this.config = config;
+        this.replica = replica;
+        this.callers = callers;
+        this.duties = duties;
+        this.threads = threads;
+        this.instrumentation = instrumentation;
+        this.closer = closer;
+    }
+
+    /** Services that are built but do not listen yet. */
+    final class Prepared {
+        private final ClientListeners listeners;
+        private final GrpcServer.Settings settings;
+        private final List<ServerServiceDefinition> services;
+        private final GrpcServer.Front front;
+
+        private Prepared(
+                ClientListeners listeners,
+                GrpcServer.Settings settings,
+                List<ServerServiceDefinition> services,
+                GrpcServer.Front front) {
+            this.listeners = listeners;
+            this.settings = settings;
+            this.services = services;
+            this.front = front;
+        }
+
+        /** Opens the metrics listeners. They need no leader, so liveness probes pass while the member waits for peers. */
+        void serveMetrics(BooleanSupplier failed) throws IOException {
+            List<Listener> metrics = listeners.metrics().listeners();
+            if (!metrics.isEmpty()) {
+                listeners.metrics().close();
+                closer.register(GrpcServer.start(settings.ofMetrics(metrics), List.of(), front, failed));
+            }
+        }
+
+        /** Opens the client listeners. */
+        RunningMember serve(BooleanSupplier failed) throws IOException {
+            listeners.clients().close();
+            GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
+            if (config.http().gateway()) {
+                // Delayed, so that it slows down neither start-up nor the first clients.
+                var unused = threads.timer()
+                        .schedule(
+                                () -> threads.admin().execute(Gateway::prepare),
+                                GATEWAY_WARMUP_DELAY_SECONDS,
+                                TimeUnit.SECONDS);
+            }
+            return new RunningMember(closer, grpc, settings.inProcessName());
+        }
+    }
+
+    /** Builds the services. Does not block and needs no leader. */
+    Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry) {
+        ExecutorService readers = threads.pool("read", 2, READ_QUEUE);
+        ExecutorService urgentReaders = threads.pool("urgent-read", 2, READ_QUEUE);
+        ExecutorService defrag = threads.pool("defrag", 1, DEFRAG_QUEUE);
+        StateMachine state = replica.state();
+        RaftNode raft = replica.raft();
+        ReadGate gate = new ReadGate(raft.reads());
+        ResponseHeaders headers = new ResponseHeaders(
+                clusterId, replica.memberId(), () -> raft.leadership().term());
+        BooleanSupplier learner = isLearner();
+        BooleanSupplier leaderKnown = () -> raft.leadership().hasLeader();
+        LeaderMonitor leader = LeaderMonitor.start(leaderKnown, threads.timer(), config.electionTimeout());
+        WatchService watches = startWatches(hub, headers, learner, leader);
+        Traffic traffic = startTrafficSampling();
+        String inProcessName = "metastore-" + UUID.randomUUID();
+        ManagedChannel loopback = InProcessChannelBuilder.forName(inProcessName)
+                .directExecutor()
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .build();
+        closer.register(loopback::shutdownNow);
+        long answerBytes = MvccConfig.answerBytes(Runtime.getRuntime().maxMemory());
+        List<ServerServiceDefinition> services = Services.of(
+                new Services.Parts(
+                        config,
+                        replica,
+                        gate,
+                        new Services.Pools(readers, urgentReaders, threads.admin(), defrag),
+                        headers,
+                        duties.space(),
+                        duties.leases(),
+                        expiry,
+                        random,
+                        callers.access(),
+                        callers.tokens(),
+                        callers.passwords(),
+                        loopback,
+                        duties.membership(),
+                        duties.handover(),
+                        learner,
+                        leader,
+                        answerBytes,
+                        new Services.Observers(
+                                new CallMetrics(
+                                        instrumentation.metrics(),
+                                        config.monitoring().extensiveMetrics()),
+                                new SlowCalls(config.slow(), instrumentation.slowApplies(), instrumentation.clock()),
+                                instrumentation.requests(),
+                                callers.auditor(),
+                                traffic)),
+                List.of(watches.definition()));
+        Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders);
+        bindMetrics(hub, health);
+        Scrapes scrapes = new Scrapes(instrumentation.metrics(), readers);
+        Gateway gateway = new Gateway(
+                loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), answerBytes);
+        StatsEndpoint stats = new StatsEndpoint(
+                callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
+        GrpcServer.Front front = new GrpcServer.Front(
+                listeners.tls(),
+                HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text),
+                HttpEndpoint.ofMetrics(health, scrapes::text));
+        GrpcServer.Settings settings = new GrpcServer.Settings(
+                threads.prefix(),
+                listeners.clients().listeners(),
+                FileDescriptorQuota.CLIENTS.connections(),
+                config.bounds().connectionsPerAddress(),
+                inProcessName,
+                config.eventLoops(),
+                Services.transportLimitBytes(config),
+                answerBytes,
+                config.maxConcurrentStreams(),
+                config.keepAlive(),
+                config.reusePort());
+        return new Prepared(listeners, settings, services, front);
+    }
+
+    /** Every request checks this, so the result is cached until the member list changes. */
+    private BooleanSupplier isLearner() {
+        AtomicBoolean learner = new AtomicBoolean();
+        MemberStore members = replica.state().members();
+        members.onChange(() -> {
+            // The first call, on the starting thread, can race with a call on the apply thread.
+            synchronized (learner) {
+                learner.set(
+                        members.find(replica.memberId()).map(Member::learner).orElse(false));
+            }
+        });
+        return learner::get;
+    }
+
+    private WatchService startWatches(
+            WatchHub hub, ResponseHeaders headers, BooleanSupplier learner, LeaderMonitor leader) {
+        WatchService watches = closer.register(new WatchService(new WatchService.Parts(
+                hub,
+                headers,
+                WatchAccess.of(callers.access()),
+                leader,
+                learner,
+                threads.replies(),
+                threads.timer(),
+                config.watchProgressInterval(),
+                Services.maxMessageBytes(config),
+                callers.auditor())));
+        replica.state().auth().addListener(new AuthListener() {
+            @Override
+            public void published(AuthState auth) {
+                watches.recheck();
+            }
+        });
+        return watches;
+    }
+
+    private @Nullable Traffic startTrafficSampling() {
+        if (config.trafficSampling() == 0) {
+            return null;
+        }
+        Traffic traffic = new Traffic(config.trafficSampling(), System::nanoTime, random::nextLong);
+        threads.repeat(Traffic.COLLECT_INTERVAL, traffic::collect);
+        return traffic;
+    }
+
+    private void bindMetrics(WatchHub hub, Health health) {
+        MemberMetrics.Parts parts = new MemberMetrics.Parts(
+                replica,
+                hub,
+                duties.keeper(),
+                duties.membership(),
+                health,
+                config.monitoring().features());
+        new MemberMetrics(instrumentation.metrics(), parts).bind();
+    }
+}

@@ -1,0 +1,455 @@
+package io.metastore.server.bootstrap;
+
+import io.metastore.raft.FatalHandler;
+import io.metastore.raft.RaftConfig;
+import io.metastore.raft.RaftMembers;
+import io.metastore.raft.RaftNode;
+import io.metastore.raft.RaftStartException;
+import io.metastore.server.auth.SimpleTokens;
+import io.metastore.server.cluster.Bootstrap;
+import io.metastore.server.cluster.ClusterPeers;
+import io.metastore.server.cluster.DataLossDetector;
+import io.metastore.server.cluster.ForcedCluster;
+import io.metastore.server.cluster.MemberAttributesPublisher;
+import io.metastore.server.cluster.MemberListFlusher;
+import io.metastore.server.cluster.MemberRemovalMonitor;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.corruption.InitialCheck;
+import io.metastore.server.corruption.PeerHashes;
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
+import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.data.StartException;
+import io.metastore.server.metrics.RequestMetrics;
+import io.metastore.server.metrics.binder.MemberMetrics;
+import io.metastore.server.metrics.binder.RaftMetrics;
+import io.metastore.server.peer.PeerDialer;
+import io.metastore.server.peer.PeerNetwork;
+import io.metastore.server.replication.Applier;
+import io.metastore.server.replication.OwnProposals;
+import io.metastore.server.replication.ProposalService;
+import io.metastore.server.replication.Proposer;
+import io.metastore.server.replication.Replica;
+import io.metastore.server.replication.TimeoutCause;
+import io.metastore.server.tls.PeerClientTls;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.EngineConfig;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.lease.ExpiryQueue;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Quota;
+import io.metastore.storage.state.StateMachine;
+import io.metastore.storage.watch.WatchConfig;
+import io.metastore.storage.watch.WatchHub;
+import java.io.IOException;
+import java.net.URI;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts one member. {@link #build} lists the start-up phases; their order matters for safety. */
+final class MemberStarter {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberStarter.class);
+    private static final Duration WAIT_LOG_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(20);
+    private static final long RAFT_SNAPSHOT_BYTES = 256L << 20;
+    /** An apply that takes this long is a large request, not a batch of small ones. */
+    private static final Duration LONG_APPLY = Duration.ofMillis(200);
+
+    private static final int NAME_LOOKUP_QUEUE = 64;
+
+    private final ServerConfig config;
+    private final FatalHandler fatal;
+    private final Runnable onRemoved;
+    private final CompletableFuture<Void> closing;
+    private final Closer closer;
+    private final MemberThreads threads;
+
+    /** The engine, once it is open. After a fatal error it must not flush on close. */
+    private final AtomicReference<@Nullable KvEngine> toAbandon = new AtomicReference<>();
+
+    /** Completes when the cluster has removed this member. */
+    private final CompletableFuture<Void> removal = new CompletableFuture<>();
+
+    /** Completes when a peer reports that this member has served before, but the data directory has no record of it. */
+    private final CompletableFuture<Void> dataLoss = new CompletableFuture<>();
+
+    /**
+     * @param closing completes when the member must stop; exceptionally after a fatal error
+     * @param closer receives every resource as soon as it is open, so that a failed start can release it
+     */
+    MemberStarter(
+            ServerConfig config,
+            FatalHandler fatal,
+            Runnable onRemoved,
+            CompletableFuture<Void> closing,
+            Closer closer) {
+        this.config = config;
+        this.fatal = (what, cause) -> {
+            KvEngine opened = toAbandon.get();
+            if (opened != null) {
+                opened.abandon();
+            }
+            fatal.fatal(what, cause);
+        };
+        this.onRemoved = onRemoved;
+        this.closing = closing;
+        this.closer = closer;
+        this.threads = new MemberThreads(
+                "metastore-" + config.name() + "-",
+                (thread, cause) -> this.fatal.fatal("thread " + thread.getName() + " died", cause));
+    }
+
+    private record Storage(
+            DataDirectory data,
+            KvEngine engine,
+            StateMachine state,
+            WatchHub hub,
+            ExpiryQueue expiry,
+            long maxReadBytes) {}
+
+    /**
+     * The cluster that this member belongs to.
+     *
+     * @param configured its members according to the data directory, the flags and discovery
+     * @param forced whether {@code --force-new-cluster} drops all other members
+     */
+    private record Cluster(Bootstrap configured, boolean forced) {
+        Bootstrap effective() {
+            return forced ? configured.alone() : configured;
+        }
+
+        Identity identity() {
+            return configured.identity();
+        }
+    }
+
+    private record Peers(Cluster cluster, PeerNetwork network, DataLossDetector formerLife, PeerHashes hashes) {}
+
+    /** Starts the member and returns when it serves clients. */
+    RunningMember build()
+            throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
+        DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
+        ClientListeners listeners = ClientListeners.reserve(config, closer);
+        PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));
+        Bootstrap bootstrap = Bootstrap.of(config, data, dialer);
+        closer.register(threads);
+        Instrumentation instrumentation = Instrumentation.start(config.slow().apply(), threads);
+        Storage storage = openStorage(data);
+        AuthServices callers = AuthServices.start(config, storage.state(), threads, instrumentation.metrics(), closer);
+        Cluster cluster = resolveCluster(bootstrap, storage);
+        Peers peers = startPeers(cluster, storage, dialer);
+
+        // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
+        bootstrap.store(data, storage.state().appliedIndex());
+        Replica replica = startRaft(storage, peers, instrumentation);
+
+        // Raft elects a leader and replays the log while the services are built.
+        SpaceGuard disk = SpaceGuard.of(config.dataDir(), data.log());
+        BackgroundServices duties = BackgroundServices.start(
+                config, replica, storage.expiry(), disk, threads, instrumentation.metrics(), closer);
+        ClientServerFactory.Prepared front = new ClientServerFactory(
+                        config, replica, callers, duties, threads, instrumentation, closer)
+                .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry());
+        front.serveMetrics(closing::isCompletedExceptionally);
+
+        awaitReady(data, replica, peers.formerLife(), callers);
+        publish(cluster, replica, config.advertiseClientUrls());
+        duties.startUpkeep(config, threads, replica, disk, peers.hashes());
+        RunningMember member = serve(front, storage, cluster, replica);
+        closer.register(duties.handover()::handOver); // registered last, so it is the first step of a shutdown
+        return member;
+    }
+
+    private Storage openStorage(DataDirectory data) throws IOException {
+        KvEngine engine = closer.register(openEngine(data));
+        toAbandon.set(engine);
+        MvccConfig storeConfig = MvccConfig.forHeap(Runtime.getRuntime().maxMemory());
+        StateMachine state = closer.register(StateMachine.open(engine, storeConfig));
+        LOG.debug("state opened revision={} appliedIndex={}", state.store().currentRevision(), state.appliedIndex());
+        state.store().compactor().start();
+        WatchHub hub = startWatchHub(state);
+        ExpiryQueue expiry = new ExpiryQueue(System::nanoTime);
+        state.leases().addListener(expiry);
+        return new Storage(data, engine, state, hub, expiry, storeConfig.maxReadBytes());
+    }
+
+    private Cluster resolveCluster(Bootstrap bootstrap, Storage storage) {
+        boolean hasMemberList = !storage.state().members().members().isEmpty();
+        // A member that crashed before its first vote has no data to force a cluster from, and starts normally.
+        boolean forced =
+                config.forceNewCluster() && RaftNode.hasTakenPart(storage.data().raft());
+        return new Cluster(hasMemberList ? bootstrap : bootstrap.withOthers(config), forced);
+    }
+
+    private Peers startPeers(Cluster cluster, Storage storage, PeerDialer dialer) throws IOException {
+        StateMachine state = storage.state();
+        Bootstrap bootstrap = cluster.effective();
+        DataLossDetector formerLife =
+                formerLife(storage.data(), state, bootstrap.founders().size() == 1);
+        PeerNetwork network = closer.register(ClusterPeers.start(
+                config,
+                bootstrap,
+                state.members(),
+                dialer,
+                threads.pool("peer-names", 1, NAME_LOOKUP_QUEUE),
+                threads.prefix(),
+                threads.timer(),
+                this::removed,
+                formerLife));
+        ProposalService.refuseMeanwhile(network);
+        PeerHashes hashes = new PeerHashes(state, network, threads.admin(), config.requestTimeout());
+        return new Peers(cluster, network, formerLife, hashes);
+    }
+
+    private Replica startRaft(Storage storage, Peers peers, Instrumentation instrumentation)
+            throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
+        StateMachine state = storage.state();
+        Cluster cluster = peers.cluster();
+        long memberId = cluster.identity().memberId();
+        if (config.corruptionChecks().atStart()) {
+            InitialCheck.run(memberId, state, peers.hashes());
+        }
+        Quota quota = state.quota(config.quotaBytes());
+        OwnProposals own = new OwnProposals(memberId);
+        Applier applier = new Applier(
+                state, quota, own, instrumentation.slowApplies(), instrumentation.requests(), storage.maxReadBytes());
+        applier.onLeadership(MemberMetrics.leaderChanges(instrumentation.metrics()));
+
+        storage.data().keepLogIn(config.walDir(), memberId);
+        // Even when forced, a member that began with peers and has no committed entry must not bootstrap alone.
+        RaftConfig raftConfig = raftConfig(storage.data(), cluster.configured(), peers.network());
+        if (cluster.forced()) {
+            ForcedCluster.force(raftConfig, state.members(), applier);
+        }
+        SpaceGuard stateDisk = SpaceGuard.of(config.dataDir());
+        // Created before Raft replays the log, because replayed membership changes are not flushed yet.
+        MemberListFlusher members =
+                new MemberListFlusher(state.members(), stateDisk::hasRoomNow, state::prepareSave, threads.admin());
+        RaftNode raft =
+                closer.register(RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics())));
+        if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
+            peers.formerLife().hasOthersInLog();
+        }
+        LOG.debug("raft log opened");
+
+        Proposer replicator =
+                startReplicator(memberId, raft, peers.network(), own, applier, instrumentation.requests());
+        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, replicator);
+        startParting(replica);
+        threads.repeat(MemberListFlusher.INTERVAL, members::follow);
+        FullGcTrigger.ofServer(() -> applier.hasWorkedFor(LONG_APPLY))
+                .ifPresent(garbage -> threads.repeat(FullGcTrigger.EVERY, garbage::look));
+        return replica;
+    }
+
+    /** Waits until a leader is known and this member has applied all committed entries. */
+    private void awaitReady(DataDirectory data, Replica replica, DataLossDetector formerLife, AuthServices callers)
+            throws StartException, IOException, ExecutionException, InterruptedException {
+        RaftNode raft = replica.raft();
+        await(raft.awaitReady(), Awaited.LEADER, replica.memberId());
+        if (!formerLife.serves()) {
+            throw Bootstrap.dataIsGone(replica.memberId());
+        }
+        LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
+        if (callers.tokens() instanceof SimpleTokens simple) {
+            // After the replay, whose tokens may have expired long ago.
+            // Before catching up, so that tokens issued while this member was down are valid here.
+            replica.state().auth().addListener(simple);
+            threads.repeat(Duration.ofSeconds(1), simple::expire);
+        }
+        if (!data.isNew()) {
+            // The state on disk may lack acknowledged writes, such as revoked permissions.
+            // A new member catches up by publishing its attributes, as etcd does at every start.
+            await(raft.reads().catchUp(), Awaited.COMMITTED_ENTRIES, replica.memberId());
+            LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
+        }
+        data.noteServing();
+    }
+
+    /** Commits this member's name and client URLs to the member list. */
+    private void publish(Cluster cluster, Replica replica, List<URI> clientUrls)
+            throws StartException, InterruptedException {
+        Member self = new Member(
+                replica.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
+        new MemberAttributesPublisher(
+                        replica.state().members(), replica.replicator()::submit, removal::isDone, closing::isDone)
+                .publish(self, cluster.effective().founders());
+    }
+
+    /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
+    private RunningMember serve(ClientServerFactory.Prepared front, Storage storage, Cluster cluster, Replica replica)
+            throws StartException, IOException, InterruptedException {
+        storage.engine().onDamage(damage -> fatal.fatal("the state is damaged", damage));
+        RunningMember member = front.serve(closing::isCompletedExceptionally);
+        List<URI> reachable = BoundPorts.in(config.advertiseClientUrls(), member.addresses());
+        if (!reachable.equals(config.advertiseClientUrls())) {
+            publish(cluster, replica, reachable);
+        }
+        var unused = dataLoss.thenRunAsync(
+                () -> fatal.fatal("the data is gone", Bootstrap.dataIsGone(replica.memberId())), threads.admin());
+        return member;
+    }
+
+    private void removed() {
+        removal.complete(null);
+        onRemoved.run();
+    }
+
+    private KvEngine openEngine(DataDirectory data) throws IOException {
+        if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
+            return new MemoryEngine();
+        }
+        long nativeBytes = config.storageCacheBytes() > 0
+                ? config.storageCacheBytes()
+                : Long.getLong("metastore.native.bytes", EngineConfig.DEFAULT.nativeBytes());
+        return RocksEngine.open(data.state(), EngineConfig.ofNativeBytes(nativeBytes));
+    }
+
+    private WatchHub startWatchHub(StateMachine state) {
+        // The target heap size. The launcher sets a higher maximum for single large requests.
+        long heapBytes =
+                Long.getLong(FullGcTrigger.STEADY_BYTES, Runtime.getRuntime().maxMemory());
+        WatchHub hub = closer.register(WatchHub.start(
+                state.store(),
+                WatchConfig.forHeap(heapBytes),
+                threads.factory("catch-up"),
+                cause -> fatal.fatal("watch hub", cause)));
+        state.addListener(hub);
+        return hub;
+    }
+
+    /** Reads whether this member has served from this data directory. Must run before peers can connect. */
+    private DataLossDetector formerLife(DataDirectory data, StateMachine state, boolean foundedAlone)
+            throws IOException {
+        // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
+        boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
+        if (begins && !foundedAlone) {
+            data.noteNew();
+        }
+        return new DataLossDetector(
+                state.members(),
+                !data.isNew(),
+                foundedAlone,
+                begins,
+                System::nanoTime,
+                () -> dataIsLost(data, begins && foundedAlone));
+    }
+
+    private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerNetwork peers) {
+        Identity identity = bootstrap.identity();
+        List<Long> founders = bootstrap.founders().stream().map(Member::id).toList();
+        return RaftConfig.of(
+                        "cluster-" + Long.toHexString(identity.clusterId()), identity.memberId(), founders, data.raft())
+                .withTimeouts(config.electionTimeout(), config.heartbeatInterval())
+                .withReadTimeout(config.requestTimeout())
+                .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)
+                .withSnapshotBytesPerSecond(config.snapshotTransferBytes())
+                .withFsync(config.fsync())
+                .withTransport(peers);
+    }
+
+    private Proposer startReplicator(
+            long memberId,
+            RaftNode raft,
+            PeerNetwork peers,
+            OwnProposals own,
+            Applier applier,
+            RequestMetrics metrics) {
+        TimeoutCause timeouts = new TimeoutCause(raft, peers, memberId, config.electionTimeout());
+        applier.onLeadership(timeouts::leadershipChanged);
+        Proposer replicator = closer.register(new Proposer(
+                raft,
+                peers,
+                own,
+                timeouts,
+                memberId,
+                new SecureRandom().nextLong(),
+                config.maxRequestBytes(),
+                threads.replies(),
+                config.requestTimeout(),
+                metrics));
+        threads.repeat(RETRY_PAUSE, replicator::retryParked);
+        threads.repeat(Duration.ofMillis(500), () -> replicator.expire(System.nanoTime()));
+        ProposalService.register(raft, peers, config.maxRequestBytes());
+        return replicator;
+    }
+
+    private void startParting(Replica replica) {
+        MemberStore members = replica.state().members();
+        RaftNode raft = replica.raft();
+        MemberRemovalMonitor parting = new MemberRemovalMonitor(
+                replica.memberId(),
+                members::removed,
+                raft::isNeeded,
+                () -> raft.isSoleVoter() && !members.members().isEmpty(),
+                replica.peers()::keep,
+                replica.peers()::forget,
+                this::removed);
+        threads.repeat(MemberRemovalMonitor.INTERVAL, parting::follow);
+    }
+
+    /** @param foundsAlone whether the next start would contact no peer, and so could not detect the loss again */
+    private void dataIsLost(DataDirectory data, boolean foundsAlone) {
+        if (foundsAlone) {
+            try {
+                data.noteLost();
+            } catch (IOException failure) {
+                LOG.warn("failed to record that this member has lost its data", failure);
+            }
+        }
+        dataLoss.complete(null);
+    }
+
+    /** A start-up condition that depends on peers, with the likely reason for a long wait. */
+    private enum Awaited {
+        LEADER("a leader", "not enough members have started, or they cannot reach each other"),
+        COMMITTED_ENTRIES("committed entries", "this member lags far behind the leader, or cannot reach a quorum");
+
+        final String what;
+        final String why;
+
+        Awaited(String what, String why) {
+            this.what = what;
+            this.why = why;
+        }
+    }
+
+    /** Waits without a timeout, until the condition holds or the member is closed, removed or found to have lost data. */
+    private void await(CompletableFuture<Void> done, Awaited awaited, long memberId)
+            throws ExecutionException, InterruptedException, StartException {
+        CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss);
+        while (true) {
+            try {
+                ready.get(WAIT_LOG_INTERVAL.toSeconds(), TimeUnit.SECONDS);
+                if (removal.isDone()) {
+                    throw new StartException("the member has been permanently removed from the cluster");
+                }
+                if (closing.isDone()) {
+                    throw new StartException("closed while waiting for " + awaited.what);
+                }
+                if (dataLoss.isDone()) {
+                    throw Bootstrap.dataIsGone(memberId);
+                }
+                return;
+            } catch (TimeoutException notYet) {
+                LOG.warn("waiting for {}: {}", awaited.what, awaited.why);
+            }
+        }
+    }
+
+    private static List<String> texts(List<URI> urls) {
+        return urls.stream().map(URI::toString).toList();
+    }
+}

@@ -1,0 +1,5 @@
+/** Starts a member in phases, wires its components and closes them in reverse order. */
+@NullMarked
+package io.metastore.server.bootstrap;
+
+import org.jspecify.annotations.NullMarked;

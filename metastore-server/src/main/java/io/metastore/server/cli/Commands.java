@@ -1,0 +1,124 @@
+package io.metastore.server.cli;
+
+import io.metastore.server.backup.SnapshotCommand;
+import io.metastore.server.config.Arguments;
+import io.metastore.server.config.ConfigException;
+import io.metastore.server.config.Options;
+import io.metastore.server.config.PrintedConfig;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.Usage;
+import io.metastore.server.config.Version;
+import io.metastore.server.data.StartException;
+import io.metastore.server.diagnostics.stats.StatsCommand;
+import io.metastore.server.logging.Fatal;
+import io.metastore.server.logging.LogSetup;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
+
+/** Parses the command line, sets up logging and runs the command that it names. */
+public final class Commands {
+    public static final int EXIT_FAILURE = 1;
+    private static final int EXIT_USAGE = 2;
+
+    /** Set by {@code bin/etcd}. Tools that parse its version output expect only the lines that etcd prints. */
+    private static final String AS_ETCD = "METASTORE_AS_ETCD";
+
+    private Commands() {}
+
+    /** Runs a subcommand, or {@code serve} if the line names none. Returns the exit code. */
+    public static int run(List<String> line, Map<String, String> environment, Task serve) {
+        if (!line.isEmpty() && line.get(0).equals(SnapshotCommand.NAME)) {
+            logToStandardError();
+            return SnapshotCommand.run(line.subList(1, line.size()), System.out, System.err);
+        }
+        if (!line.isEmpty() && line.get(0).equals(StatsCommand.NAME)) {
+            logToStandardError();
+            return StatsCommand.run(line.subList(1, line.size()), System.out, System.err);
+        }
+        if (line.size() == 3 && line.get(0).equals(TrainingClient.NAME)) {
+            logToStandardError();
+            return TrainingClient.run(line.subList(1, line.size()), System.out, System.err);
+        }
+        if (line.equals(List.of(TrainingRun.NAME))) {
+            // Flag parsing and log set-up are part of every start, so the training run includes them.
+            return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
+        }
+        return runConfigured(line, environment, serve);
+    }
+
+    /** The work of the process, run after configuration and logging are set up. */
+    public interface Task {
+        /** Returns the exit code. */
+        int run(ServerConfig config, Logger log) throws StartException;
+    }
+
+    private static int runConfigured(List<String> line, Map<String, String> environment, Task task) {
+        try {
+            Arguments arguments = Arguments.parse(line);
+            if (arguments.isHelpAsked()) {
+                System.out.print(Usage.full());
+                return 0;
+            }
+            if (arguments.isVersionAsked()) {
+                System.out.print(Version.text() + (environment.containsKey(AS_ETCD) ? "" : Version.ownText()));
+                return 0;
+            }
+            Options options = Options.of(arguments, environment);
+            ServerConfig config = ServerConfig.from(options);
+            if (arguments.isPrintingAsked()) {
+                System.out.print(PrintedConfig.text(options, config));
+                return 0;
+            }
+            LogSetup.apply(config.log());
+            // gRPC logs through java.util.logging.
+            SLF4JBridgeHandler.removeHandlersForRootLogger();
+            SLF4JBridgeHandler.install();
+            Logger log = LoggerFactory.getLogger(Commands.class);
+            logSettings(log, options, config);
+            return task.run(config, log);
+        } catch (Arguments.UsageException wrongArguments) {
+            System.err.println(wrongArguments.getMessage());
+            System.err.print(Usage.brief());
+            return EXIT_USAGE;
+        } catch (ConfigException | IOException wrong) {
+            LogSetup.untilConfigured();
+            LoggerFactory.getLogger(Commands.class)
+                    .error(Fatal.MARKER, "failed to verify flags error={}", wrong.getMessage());
+            return EXIT_FAILURE;
+        } catch (StartException problem) {
+            LoggerFactory.getLogger(Commands.class)
+                    .error(Fatal.MARKER, "failed to start error={}", problem.getMessage());
+            return EXIT_FAILURE;
+        }
+    }
+
+    /** Keeps the log out of a subcommand's output. By default Logback writes every level to standard output. */
+    private static void logToStandardError() {
+        LogSetup.untilConfigured();
+    }
+
+    private static void logSettings(Logger log, Options options, ServerConfig config) {
+        if (options.file().isPresent()) {
+            log.info(
+                    "loaded server configuration, other configuration command line flags and environment variables"
+                            + " will be ignored if provided path={}",
+                    options.file().get());
+        }
+        options.warnings().forEach(log::warn);
+        if (!config.fsync()) {
+            log.warn("unsafe: --unsafe-no-fsync loses acknowledged writes in a power cut");
+        }
+        log.info(
+                "starting java={} heapBytes={} nativeBytes={} cores={} dataDir={} set={}",
+                Runtime.version(),
+                Runtime.getRuntime().maxMemory(),
+                Long.getLong("metastore.native.bytes", 0),
+                Runtime.getRuntime().availableProcessors(),
+                config.dataDir().toAbsolutePath(),
+                options);
+    }
+}

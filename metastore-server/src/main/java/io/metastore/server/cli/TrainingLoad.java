@@ -1,0 +1,152 @@
+package io.metastore.server.cli;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import io.metastore.api.rpc.Compare;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RequestOp;
+import io.metastore.api.rpc.SnapshotRequest;
+import io.metastore.api.rpc.StatusRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.api.rpc.WatchRequest;
+import io.metastore.api.rpc.WatchResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The workload of a training run: mostly puts and gets, with occasional other calls. Failed calls are ignored, because a slow
+ * machine can cause an election.
+ */
+final class TrainingLoad {
+    private static final int CLIENTS = 8;
+    private static final int KEYS = 1_000;
+    private static final int SNAPSHOTS = 5;
+    private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
+
+    private final ManagedChannel channel;
+    private final long endNanos;
+
+    TrainingLoad(ManagedChannel channel, long seconds) {
+        this.channel = channel;
+        this.endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    }
+
+    /** Runs for the given time and returns the number of successful rounds of requests. */
+    long run() throws ExecutionException, InterruptedException {
+        WatchGrpc.newStub(channel)
+                .watch(new Ignored())
+                .onNext(WatchRequest.newBuilder()
+                        .setCreateRequest(
+                                WatchCreateRequest.newBuilder().setKey(key(0)).setRangeEnd(key(9)))
+                        .build());
+        ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
+        try {
+            List<Future<Long>> all = new ArrayList<>();
+            for (int client = 0; client < CLIENTS; client++) {
+                int first = client;
+                all.add(clients.submit(() -> client(first)));
+            }
+            long succeeded = 0;
+            for (Future<Long> client : all) {
+                succeeded += client.get();
+            }
+            takeSnapshots();
+            return succeeded;
+        } finally {
+            clients.shutdownNow();
+        }
+    }
+
+    private long client(int first) {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        long succeeded = 0;
+        for (int i = first; System.nanoTime() < endNanos; i += CLIENTS) {
+            try {
+                ByteString key = key(i % KEYS);
+                usual(kv, key);
+                if (i % 50 == first) {
+                    rarer(kv, key);
+                }
+                succeeded++;
+            } catch (StatusRuntimeException passedOver) {
+                // The next call may succeed.
+            }
+        }
+        return succeeded;
+    }
+
+    private static void usual(KVGrpc.KVBlockingStub kv, ByteString key) {
+        kv.put(PutRequest.newBuilder().setKey(key).setValue(VALUE).build());
+        kv.range(RangeRequest.newBuilder().setKey(key).build());
+        kv.range(RangeRequest.newBuilder().setKey(key).setSerializable(true).build());
+        kv.txn(TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder()
+                        .setTarget(Compare.CompareTarget.VERSION)
+                        .setResult(Compare.CompareResult.GREATER)
+                        .setKey(key)
+                        .setVersion(0))
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(VALUE)))
+                .build());
+    }
+
+    private void rarer(KVGrpc.KVBlockingStub kv, ByteString key) {
+        kv.range(RangeRequest.newBuilder()
+                .setKey(key(0))
+                .setRangeEnd(key(9))
+                .setLimit(100)
+                .build());
+        kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
+        LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(channel);
+        long lease = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
+                .getID();
+        kv.put(PutRequest.newBuilder().setKey(key).setLease(lease).build());
+        leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+        MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
+    }
+
+    /** Repeated, because on a small store one call finishes before its methods become hot, and a large store needs them hot. */
+    private void takeSnapshots() {
+        for (int i = 0; i < SNAPSHOTS; i++) {
+            try {
+                MaintenanceGrpc.newBlockingStub(channel)
+                        .snapshot(SnapshotRequest.getDefaultInstance())
+                        .forEachRemaining(part -> {});
+            } catch (StatusRuntimeException passedOver) {
+                // The next call may succeed.
+            }
+        }
+    }
+
+    private static ByteString key(int number) {
+        return ByteString.copyFromUtf8("train/" + number);
+    }
+
+    /** Discards watch events. */
+    private static final class Ignored implements StreamObserver<WatchResponse> {
+        @Override
+        public void onNext(WatchResponse response) {}
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+    }
+}

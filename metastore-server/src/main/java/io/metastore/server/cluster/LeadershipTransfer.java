@@ -1,0 +1,123 @@
+package io.metastore.server.cluster;
+
+import io.metastore.api.EtcdError;
+import io.metastore.raft.RaftException;
+import io.metastore.raft.RaftNode;
+import io.metastore.server.peer.PeerNetwork;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Hands the lead over, when asked to and before this member stops (etcd: server.go, MoveLeader, TryTransferLeadershipOnShutdown). */
+public final class LeadershipTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
+    private static final long LOOK_MILLIS = 10;
+
+    private final RaftNode raft;
+    private final PeerNetwork peers;
+    private final long self;
+    private final ScheduledExecutorService timer;
+    private final Duration electionTimeout;
+
+    public LeadershipTransfer(
+            RaftNode raft, PeerNetwork peers, long self, ScheduledExecutorService timer, Duration electionTimeout) {
+        this.raft = raft;
+        this.peers = peers;
+        this.self = self;
+        this.timer = timer;
+        this.electionTimeout = electionTimeout;
+    }
+
+    /**
+     * Completes when the other leads. While raft tries, for up to an election timeout, writes wait; so what has come to nothing is
+     * tried again later and later, until nobody waits any more.
+     *
+     * @param abandoned whether nobody waits
+     */
+    public CompletableFuture<Void> moveTo(long member, BooleanSupplier abandoned) {
+        if (!raft.leadership().self()) {
+            return CompletableFuture.failedFuture(EtcdError.NOT_LEADER.exception());
+        }
+        if (!raft.members().voters().contains(member)) {
+            return CompletableFuture.failedFuture(EtcdError.BAD_LEADER_TRANSFEREE.exception());
+        }
+        Move move = new Move(member, abandoned);
+        move.run();
+        return move.moved;
+    }
+
+    /** The lead on its way to another member. One thread at a time. */
+    private final class Move implements Runnable {
+        private final long member;
+        private final BooleanSupplier abandoned;
+        private final CompletableFuture<Void> moved = new CompletableFuture<>();
+        private long tryAtNanos = System.nanoTime();
+        private long pauseNanos = electionTimeout.toNanos();
+
+        Move(long member, BooleanSupplier abandoned) {
+            this.member = member;
+            this.abandoned = abandoned;
+        }
+
+        @Override
+        public void run() {
+            if (raft.leadership().leaderMemberId() == member) {
+                moved.complete(null);
+                return;
+            }
+            if (abandoned.getAsBoolean()) {
+                moved.completeExceptionally(EtcdError.TIMEOUT_LEADER_TRANSFER.exception());
+                return;
+            }
+            long now = System.nanoTime();
+            if (raft.leadership().self() && now - tryAtNanos >= 0 && begin(member)) {
+                pauseNanos *= 2;
+                tryAtNanos = now + pauseNanos;
+            }
+            var unused = timer.schedule(this, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private boolean begin(long member) {
+        try {
+            raft.transferLeadership(member);
+            LOG.info("leadership transfer started to={}", Long.toHexString(member));
+            return true;
+        } catch (RaftException.Refused notNow) {
+            LOG.debug("leadership not transferred", notNow);
+            return false;
+        }
+    }
+
+    /** Whoever has most of the log is to lead. Answers who; empty if this member does not lead, or cannot hand over now. */
+    public Optional<Long> beginHandOver() {
+        if (!raft.leadership().self()) {
+            return Optional.empty();
+        }
+        return raft.members().voters().stream()
+                .filter(voter -> voter != self && peers.connectedFor(voter) != null)
+                .max(Comparator.comparingLong(
+                        voter -> raft.lastLogIndexOf(voter).orElse(0)))
+                .filter(this::begin);
+    }
+
+    /** Before this member stops: as {@link #beginHandOver}, and waits for an election timeout at most. */
+    public void handOver() {
+        Optional<Long> next = beginHandOver();
+        if (next.isEmpty()) {
+            return;
+        }
+        long deadline = System.nanoTime() + electionTimeout.toNanos();
+        while (raft.leadership().leaderMemberId() != next.get() && System.nanoTime() - deadline < 0) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+        LOG.info("leadership transfer finished to={}", Long.toHexString(next.get()));
+    }
+}

@@ -1,0 +1,106 @@
+package io.metastore.server.gateway;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.grpc.Drainable;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.metastore.api.EtcdError;
+import io.metastore.storage.mvcc.ResponseTooLargeException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Memory for large answers in one piece: as a message on the heap, then as JSON outside of it, until the client has it.
+ * How much that is can be told from the bytes, before anything is made of them. Any thread.
+ */
+final class ResponseMemory {
+    /** What is smaller is not counted. */
+    private static final int LARGE_BYTES = 1 << 20;
+    /** What a message, a text or bytes take beside their content, as an object and as JSON alike. */
+    private static final int VALUE_BYTES = 48;
+
+    private static final int WIRE_BYTES = 2;
+
+    private final long maxBytes;
+    private final AtomicLong taken = new AtomicLong();
+
+    ResponseMemory(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /**
+     * An answer that was read.
+     *
+     * @param bytes taken for it, to be given back; its JSON is not longer. 0 if it is small
+     */
+    record Held(Message message, long bytes) {}
+
+    /**
+     * Reads an answer.
+     *
+     * @throws ResponseTooLargeException if it takes more than there is
+     * @throws io.metastore.api.EtcdException TOO_MANY_REQUESTS, if others have taken too much
+     */
+    Held read(InputStream answer, PrototypeMarshaller<Message> type) throws IOException {
+        int size = answer.available();
+        if (size < LARGE_BYTES) {
+            return new Held(type.parse(answer), 0);
+        }
+        long bytes = take(0, 2L * size);
+        try {
+            ByteString.Output copy = ByteString.newOutput(size);
+            ((Drainable) answer).drainTo(copy);
+            ByteString whole = copy.toByteString();
+            Message prototype = Objects.requireNonNull(type.getMessagePrototype());
+            bytes = take(bytes, (long) VALUE_BYTES * values(whole.newCodedInput(), prototype.getDescriptorForType()));
+            CodedInputStream input = whole.newCodedInput();
+            input.enableAliasing(true); // no second copy of keys and values
+            return new Held(prototype.getParserForType().parseFrom(input), bytes);
+        } catch (IOException | RuntimeException | OutOfMemoryError failure) {
+            give(bytes);
+            throw failure;
+        }
+    }
+
+    /** Takes more for an answer, and returns what it has then. */
+    private long take(long before, long more) {
+        long bytes = before + more;
+        long most = Math.min(maxBytes, Integer.MAX_VALUE); // JSON is one buffer
+        if (bytes > most) {
+            throw new ResponseTooLargeException(bytes, most);
+        }
+        if (taken.addAndGet(more) > maxBytes) {
+            give(more);
+            throw EtcdError.TOO_MANY_REQUESTS.exception();
+        }
+        return bytes;
+    }
+
+    void give(long bytes) {
+        taken.addAndGet(-bytes);
+    }
+
+    /** How many messages, texts and bytes there are within a message. */
+    private static int values(CodedInputStream message, Descriptor type) throws IOException {
+        int values = 0;
+        for (int tag = message.readTag(); tag != 0; tag = message.readTag()) {
+            if ((tag & 7) == WIRE_BYTES) {
+                values++;
+            }
+            FieldDescriptor field = type.findFieldByNumber(tag >>> 3);
+            if (field != null && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+                int outer = message.pushLimit(message.readRawVarint32());
+                values += values(message, field.getMessageType());
+                message.popLimit(outer);
+            } else {
+                message.skipField(tag);
+            }
+        }
+        return values;
+    }
+}

@@ -1,0 +1,57 @@
+package io.metastore.server.grpc.auth;
+
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.metastore.api.EtcdException;
+
+/**
+ * Enforces {@link AccessRule}s that are about the method alone, and hands the credentials on to services that ask for more.
+ */
+public final class AccessCheck implements ServerInterceptor {
+    private final Access access;
+    private final boolean handsOn;
+
+    /**
+     * @param handsOn whether the service may need the credentials long after it was called: to call others in the caller's
+     *     name, or because a read comes first
+     */
+    public AccessCheck(Access access, boolean handsOn) {
+        this.access = access;
+        this.handsOn = handsOn;
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+        boolean isShort = method.getType() == MethodDescriptor.MethodType.UNARY && !handsOn;
+        if (isShort && !access.state().enabled()) {
+            return next.startCall(call, headers);
+        }
+        // Auth may be enabled while a stream, or a call that takes long, is still running.
+        Credentials credentials = Credentials.of(call, headers);
+        try {
+            check(AccessRule.of(method.getFullMethodName()), credentials);
+        } catch (EtcdException refusal) {
+            call.close(refusal.error().status(), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        return Contexts.interceptCall(credentials.asCurrent(), call, headers, next);
+    }
+
+    private void check(AccessRule rule, Credentials credentials) {
+        switch (rule) {
+            case ADMIN -> access.requireAdmin(credentials);
+            case USER, ALARM -> access.requireUser(credentials);
+            case NO_BAD_TOKEN -> {
+                var unused = access.callerOf(credentials);
+            }
+            // Open to all, or checked by the service.
+            case OPEN, KEYS, SELF, USER_OF_VALID, ADMIN_OF_VALID, INNER_CALLS -> {}
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package io.metastore.server.grpc.interceptor;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.SynchronizationContext;
+import io.metastore.server.auth.SimpleTokens;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.auth.AccessRule;
+import io.metastore.server.grpc.auth.Credentials;
+import io.metastore.server.replication.ReadGate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds back a call whose token this member has yet to hear of. Clients take turns between members, and who has logged in
+ * at the leader may be here before the log entry is (etcd: auth/simple_token.go, isValidSimpleToken).
+ */
+public final class TokenWait implements ServerInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(TokenWait.class);
+
+    private final Access access;
+    private final ReadGate gate;
+    private final LongSupplier appliedIndex;
+    private final LeaderMonitor leader;
+
+    public TokenWait(Access access, ReadGate gate, LongSupplier appliedIndex, LeaderMonitor leader) {
+        this.access = access;
+        this.gate = gate;
+        this.appliedIndex = appliedIndex;
+        this.leader = leader;
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        // Where the gate is open this member has heard of all tokens, and no call pays for a look at its own.
+        if (!access.state().enabled() || gate.isOpen()) {
+            return next.startCall(call, headers);
+        }
+        String token = Credentials.of(call, headers).token();
+        if (token == null
+                || SimpleTokens.entryOf(token) <= appliedIndex.getAsLong()
+                || isAnsweredWithoutIt(call, headers)) {
+            return next.startCall(call, headers);
+        }
+        HeldCall<Q> held = new HeldCall<>();
+        Runnable start = Context.current().wrap(() -> held.start(() -> next.startCall(call, headers)));
+        // Without a quorum the entry does not come, and the service refuses the token.
+        gate.linearizable(start, noQuorum -> start.run());
+        return held;
+    }
+
+    /** Some methods are open to all, and who needs a leader is told at once that there is none. */
+    private boolean isAnsweredWithoutIt(ServerCall<?, ?> call, Metadata headers) {
+        return AccessRule.of(call.getMethodDescriptor().getFullMethodName()) == AccessRule.OPEN
+                || (CallChecks.needsLeader(headers) && !leader.leaderKnown());
+    }
+
+    /**
+     * What the transport tells of a call before its service has begun, the service is told then. All goes through
+     * {@code turn}: the service asks for requests while it begins, and they come at once.
+     */
+    private static final class HeldCall<Q> extends ServerCall.Listener<Q> {
+        private final SynchronizationContext turn =
+                new SynchronizationContext((thread, failure) -> LOG.error("a call that was held back failed", failure));
+
+        // Used in turn.
+        private final List<Consumer<ServerCall.Listener<Q>>> early = new ArrayList<>();
+        private ServerCall.@Nullable Listener<Q> service;
+
+        void start(Supplier<ServerCall.Listener<Q>> begin) {
+            turn.execute(() -> {
+                ServerCall.Listener<Q> begun = begin.get();
+                service = begun;
+                early.forEach(event -> event.accept(begun));
+                early.clear();
+            });
+        }
+
+        private void tell(Consumer<ServerCall.Listener<Q>> event) {
+            turn.execute(() -> {
+                ServerCall.Listener<Q> begun = service;
+                if (begun == null) {
+                    early.add(event);
+                } else {
+                    event.accept(begun);
+                }
+            });
+        }
+
+        @Override
+        public void onMessage(Q request) {
+            tell(begun -> begun.onMessage(request));
+        }
+
+        @Override
+        public void onHalfClose() {
+            tell(ServerCall.Listener::onHalfClose);
+        }
+
+        @Override
+        public void onCancel() {
+            tell(ServerCall.Listener::onCancel);
+        }
+
+        @Override
+        public void onComplete() {
+            tell(ServerCall.Listener::onComplete);
+        }
+
+        @Override
+        public void onReady() {
+            tell(ServerCall.Listener::onReady);
+        }
+    }
+}

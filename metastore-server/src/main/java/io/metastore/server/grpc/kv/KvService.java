@@ -1,0 +1,321 @@
+package io.metastore.server.grpc.kv;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.metastore.api.EtcdError;
+import io.metastore.api.EtcdException;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.server.audit.Origin;
+import io.metastore.server.data.SpaceAlarm;
+import io.metastore.server.diagnostics.sampling.Traffic;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.kv.UnaryCalls.Answer;
+import io.metastore.server.grpc.wire.EncodedResponse;
+import io.metastore.server.grpc.wire.Request;
+import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.replication.OutcomeListener;
+import io.metastore.server.replication.Proposer;
+import io.metastore.server.replication.ReadGate;
+import io.metastore.storage.auth.AuthState;
+import io.metastore.storage.cluster.AlarmStore;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandAccess;
+import io.metastore.storage.state.DeletionBound;
+import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.StateMachine;
+import io.metastore.storage.state.TxnChecks;
+import io.metastore.storage.state.TxnKind;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * etcdserverpb.KV. Runs on the event loop of the call.
+ *
+ * <p>Checks are made in etcd's order: quota, shape, then agreement or the read gate (etcd: v3_server.go, v3rpc/key.go).
+ */
+public final class KvService {
+    /** Of what can be deleted at once. With more a request has an entry to itself, which else holds up to 64. */
+    private static final double SMALL_DELETION = 1.0 / 64;
+
+    private final MvccStore store;
+    private final DeletionBound deletions;
+    private final AlarmStore alarms;
+    private final Proposer replicator;
+    private final ReadGate gate;
+    private final ResponseHeaders headers;
+    private final SpaceAlarm space;
+    private final Access access;
+    private final int maxTxnOps;
+    private final UnaryCalls calls;
+    private final ReadCalls reads;
+    private final RangeStreamCalls streams;
+    private final @Nullable Traffic traffic;
+
+    public KvService(
+            StateMachine state,
+            Proposer replicator,
+            ReadGate gate,
+            ResponseHeaders headers,
+            SpaceAlarm space,
+            Access access,
+            int maxTxnOps,
+            UnaryCalls calls,
+            ReadCalls reads,
+            RangeStreamCalls streams,
+            @Nullable Traffic traffic) {
+        this.traffic = traffic;
+        this.store = state.store();
+        this.deletions = new DeletionBound(store, Runtime.getRuntime().maxMemory());
+        this.replicator = replicator;
+        this.gate = gate;
+        this.headers = headers;
+        this.space = space;
+        this.access = access;
+        this.alarms = state.alarms();
+        this.maxTxnOps = maxTxnOps;
+        this.calls = calls;
+        this.reads = reads;
+        this.streams = streams;
+    }
+
+    public ServerServiceDefinition definition() {
+        MethodDescriptor<Request<RangeRequest>, EncodedResponse> range =
+                replying(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance());
+        MethodDescriptor<Request<PutRequest>, EncodedResponse> put =
+                replying(KVGrpc.getPutMethod(), PutRequest.getDefaultInstance());
+        MethodDescriptor<Request<DeleteRangeRequest>, EncodedResponse> delete =
+                replying(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.getDefaultInstance());
+        MethodDescriptor<Request<TxnRequest>, EncodedResponse> txn =
+                replying(KVGrpc.getTxnMethod(), TxnRequest.getDefaultInstance());
+        MethodDescriptor<Request<CompactionRequest>, EncodedResponse> compact =
+                replying(KVGrpc.getCompactMethod(), CompactionRequest.getDefaultInstance());
+        MethodDescriptor<Request<RangeRequest>, EncodedResponse> stream = RangeStreamCalls.DESCRIPTOR;
+        ServiceDescriptor service = ServiceDescriptor.newBuilder(KVGrpc.SERVICE_NAME)
+                .setSchemaDescriptor(KVGrpc.getServiceDescriptor().getSchemaDescriptor())
+                .addMethod(range)
+                .addMethod(put)
+                .addMethod(delete)
+                .addMethod(txn)
+                .addMethod(compact)
+                .addMethod(stream)
+                .build();
+        return ServerServiceDefinition.builder(service)
+                .addMethod(range, calls.handler(range, this::range))
+                .addMethod(put, calls.handler(put, this::put))
+                .addMethod(delete, calls.handler(delete, this::deleteRange))
+                .addMethod(txn, calls.handler(txn, this::txn))
+                .addMethod(compact, calls.handler(compact, this::compact))
+                .addMethod(stream, streams.handler())
+                .build();
+    }
+
+    private static <Q extends MessageLite> MethodDescriptor<Request<Q>, EncodedResponse> replying(
+            MethodDescriptor<Q, ?> method, Q prototype) {
+        return method.toBuilder(Request.marshaller(method.getType(), prototype), EncodedResponse.MARSHALLER)
+                .build();
+    }
+
+    private void range(RangeRequest request, Answer answer) {
+        if (traffic != null && traffic.isDue()) {
+            traffic.range(request, callerOf(answer));
+        }
+        TxnChecks.check(request);
+        reads.range(request, answer);
+    }
+
+    /** @param deletion the share that the command has of what can be deleted at once */
+    private void submit(Command command, double deletion, Answer answer) {
+        if (deletion > 1) {
+            throw EtcdError.REQUEST_TOO_LARGE.exception();
+        }
+        AuthState auth = access.state();
+        if (auth.enabled()) {
+            submitAsked(auth, command, deletion, answer);
+        } else {
+            propose(command, deletion, answer);
+        }
+    }
+
+    private void propose(Command command, double deletion, Answer answer) {
+        if (deletion > SMALL_DELETION) {
+            replicator.submitAlone(command, new Replying(answer));
+        } else {
+            replicator.submit(command, new Replying(answer));
+        }
+    }
+
+    /**
+     * Permissions are decided when the command is applied, on every member alike. Checking them here as well keeps commands
+     * out of the log that are certain to be refused. One that looks refused is checked again behind the read gate, as this
+     * member may not have applied the change yet that permits it.
+     */
+    private void submitAsked(AuthState auth, Command command, double deletion, Answer answer) {
+        Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
+        if (refusal(auth, asked) == null || replicator.isTooLarge(asked)) {
+            propose(asked, deletion, answer);
+            return;
+        }
+        gate.linearizable(
+                () -> {
+                    try {
+                        AuthState now = access.state();
+                        Command again = access.asked(answer.credentials(), command);
+                        EtcdError refusal = again instanceof Command.Asked known ? refusal(now, known) : null;
+                        if (refusal == null || alarms.anyActive()) {
+                            // An alarm comes before any permission.
+                            propose(again, deletion, answer);
+                        } else {
+                            answer.fail(refusal.exception());
+                        }
+                    } catch (RuntimeException failure) {
+                        answer.fail(failure);
+                    }
+                },
+                answer::fail);
+    }
+
+    private static @Nullable EtcdError refusal(AuthState auth, Command.Asked asked) {
+        return new CommandAccess(auth, asked.caller(), KvService::notRead).refusalOfAsked(asked.command());
+    }
+
+    /**
+     * The keys of a lease are left to the check at apply time: here, on the event loop, they might have to be read from
+     * disk.
+     */
+    private static List<Key> notRead(long lease) {
+        return List.of();
+    }
+
+    private void put(PutRequest request, Answer answer) {
+        if (traffic != null && traffic.isDue()) {
+            traffic.put(request, callerOf(answer));
+        }
+        Command command = new Command.Put(request);
+        if (!space.fits(command)) {
+            refuseForSpace(answer);
+            return;
+        }
+        TxnChecks.check(request);
+        submit(command, 0, answer);
+    }
+
+    /** The client is answered once the alarm is agreed on, so that it finds the alarm if it then asks for it. */
+    private void refuseForSpace(Answer answer) {
+        space.raise().whenComplete((agreed, failure) -> answer.fail(EtcdError.NO_SPACE.exception()));
+    }
+
+    private void deleteRange(DeleteRangeRequest request, Answer answer) {
+        if (traffic != null && traffic.isDue()) {
+            traffic.deleteRange(request, callerOf(answer));
+        }
+        TxnChecks.check(request);
+        submit(new Command.DeleteRange(request), deletions.share(request), answer);
+    }
+
+    private void txn(TxnRequest request, Answer answer) {
+        if (traffic != null && traffic.isDue()) {
+            traffic.txn(request, callerOf(answer));
+        }
+        Command command = new Command.Txn(request);
+        if (!space.fits(command)) {
+            refuseForSpace(answer);
+            return;
+        }
+        TxnChecks.check(request, maxTxnOps);
+        if (!TxnKind.isReadOnly(request)) {
+            submit(command, deletions.share(request), answer);
+            return;
+        }
+        reads.txn(request, answer);
+    }
+
+    private void compact(CompactionRequest request, Answer answer) {
+        Command command = new Command.Compact(request);
+        AuthState auth = access.state();
+        if (auth.enabled()) {
+            var unused = answer.caller(access, auth);
+            access.requireAdmin(answer.credentials());
+            command = access.asked(answer.credentials(), command);
+        }
+        replicator.submit(command, new OutcomeListener() {
+            @Override
+            public void applied(Outcome outcome) {
+                if (outcome instanceof Outcome.Applied applied && request.getPhysical()) {
+                    CompletableFuture<Void> erased = store.compactor().erased(request.getRevision());
+                    erased.whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            answer.fail(failure);
+                        } else {
+                            answer.reply(reply(applied));
+                        }
+                    });
+                    return;
+                }
+                new Replying(answer).applied(outcome);
+            }
+
+            @Override
+            public void failed(Throwable why) {
+                answer.fail(why);
+            }
+        });
+    }
+
+    /** For a request that is looked at. */
+    private Traffic.Caller callerOf(Answer answer) {
+        return new Traffic.Caller() {
+            @Override
+            public Origin origin() {
+                return answer.origin();
+            }
+
+            @Override
+            public String user() {
+                try {
+                    return access.callerOf(answer.credentials()).user();
+                } catch (EtcdException badToken) {
+                    return "";
+                }
+            }
+        };
+    }
+
+    private EncodedResponse reply(Outcome.Applied applied) {
+        return EncodedResponse.at(applied.revision(), headers, applied.body());
+    }
+
+    /** Answers a call with the outcome of its command. */
+    private final class Replying implements OutcomeListener {
+        private final Answer answer;
+
+        Replying(Answer answer) {
+            this.answer = answer;
+        }
+
+        @Override
+        public void applied(Outcome outcome) {
+            if (outcome instanceof Outcome.Applied applied) {
+                answer.reply(reply(applied));
+            } else if (outcome instanceof Outcome.Rejected rejected) {
+                answer.fail(new EtcdException(rejected.error()));
+            } else if (outcome instanceof Outcome.Unanswered unanswered) {
+                answer.fail(unanswered.why());
+            }
+        }
+
+        @Override
+        public void failed(Throwable why) {
+            answer.fail(why);
+        }
+    }
+}

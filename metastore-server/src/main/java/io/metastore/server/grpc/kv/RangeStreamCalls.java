@@ -1,0 +1,372 @@
+package io.metastore.server.grpc.kv;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.audit.AuditRecord;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.auth.Credentials;
+import io.metastore.server.grpc.interceptor.Auditor;
+import io.metastore.server.grpc.interceptor.CallChecks;
+import io.metastore.server.grpc.interceptor.ClientVersionHeader;
+import io.metastore.server.grpc.interceptor.LeaderMonitor;
+import io.metastore.server.grpc.interceptor.MetricsInterceptor;
+import io.metastore.server.grpc.wire.EncodedResponse;
+import io.metastore.server.grpc.wire.GrpcErrors;
+import io.metastore.server.grpc.wire.Request;
+import io.metastore.server.grpc.wire.ResponseBudget;
+import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.metrics.CallCounters;
+import io.metastore.server.metrics.CallMetrics;
+import io.metastore.server.replication.ReadGate;
+import io.metastore.storage.auth.AuthState;
+import io.metastore.storage.auth.Caller;
+import io.metastore.storage.mvcc.BodyBuilder;
+import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.RangeQuery;
+import io.metastore.storage.mvcc.ResponseBody;
+import io.metastore.storage.state.CommandAccess;
+import io.metastore.storage.state.TxnChecks;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * KV.RangeStream: a long range in parts, all at one revision, no faster than the client reads (etcd: v3rpc/key.go).
+ *
+ * <p>A part is read on the read pool when less than one of the usual size waits for the transport: so while one is on its way the
+ * next is made, and no more for a client that does not read.
+ */
+public final class RangeStreamCalls {
+    static final MethodDescriptor<Request<RangeRequest>, EncodedResponse> DESCRIPTOR =
+            KVGrpc.getRangeStreamMethod().toBuilder(
+                            Request.marshaller(MethodType.SERVER_STREAMING, RangeRequest.getDefaultInstance()),
+                            EncodedResponse.MARSHALLER)
+                    .build();
+
+    private static final byte[] NO_HEADER = {};
+    private static final int MORE = 3;
+    private static final int COUNT = 4;
+
+    private final MvccStore store;
+    private final ReadGate gate;
+    private final Executor readers;
+    private final ResponseHeaders headers;
+    private final Access access;
+    private final CallChecks checks;
+    private final LeaderMonitor leader;
+    private final int targetBytes;
+    private final ResponseBudget budget;
+    private final CallCounters counters;
+    private final ClientVersionHeader version;
+    private final @Nullable Auditor audit;
+
+    /**
+     * @param targetBytes the size that parts grow and shrink towards; a part is between half and twice of it
+     * @param budget for parts on their way out; a stream whose next does not fit ends
+     * @param audit null if there is none
+     */
+    public RangeStreamCalls(
+            MvccStore store,
+            ReadGate gate,
+            Executor readers,
+            ResponseHeaders headers,
+            Access access,
+            CallChecks checks,
+            LeaderMonitor leader,
+            int targetBytes,
+            ResponseBudget budget,
+            CallMetrics metrics,
+            @Nullable Auditor audit) {
+        this.counters = MetricsInterceptor.counters(metrics, DESCRIPTOR);
+        this.version = new ClientVersionHeader(metrics.clients());
+        this.audit = audit;
+        this.store = store;
+        this.gate = gate;
+        this.readers = readers;
+        this.headers = headers;
+        this.access = access;
+        this.checks = checks;
+        this.leader = leader;
+        this.targetBytes = targetBytes;
+        this.budget = budget;
+    }
+
+    ServerCallHandler<Request<RangeRequest>, EncodedResponse> handler() {
+        return (call, metadata) -> {
+            long start = counters.started();
+            version.count(metadata, DESCRIPTOR.getType());
+            call.setOnReadyThreshold(targetBytes);
+            call.request(2);
+            AuditRecord record = null;
+            if (audit != null) {
+                record = audit.begin(call, metadata);
+                audit.identify(record, Credentials.of(call, metadata));
+            }
+            return new Stream(call, metadata, start, record);
+        };
+    }
+
+    /** One call. Its fields belong to whoever runs {@link #step}: one task at a time, guarded by {@code stepping}. */
+    private final class Stream extends ServerCall.Listener<Request<RangeRequest>> implements Runnable {
+        private final ServerCall<Request<RangeRequest>, EncodedResponse> call;
+        private final Metadata metadata;
+        private final long start;
+        private final @Nullable AuditRecord record;
+        private @Nullable Request<RangeRequest> request;
+
+        private @Nullable Caller caller;
+        private @Nullable RangeQuery query;
+        private @Nullable RangeChunks parts;
+        private long headerRevision;
+
+        private boolean started;
+        private boolean stepping;
+        private boolean finished;
+        private boolean headersSent;
+        /** Bytes of all parts so far. */
+        private long sent;
+        /** Bytes taken from the budget. */
+        private long held;
+
+        Stream(
+                ServerCall<Request<RangeRequest>, EncodedResponse> call,
+                Metadata metadata,
+                long start,
+                @Nullable AuditRecord record) {
+            this.start = start;
+            this.record = record;
+            this.call = call;
+            this.metadata = metadata;
+        }
+
+        @Override
+        public void onMessage(Request<RangeRequest> received) {
+            request = received;
+            counters.received(received.bytes());
+            RangeRequest message = received.message();
+            if (record != null && message != null) {
+                record.request(message);
+            }
+        }
+
+        @Override
+        public void onHalfClose() {
+            Request<RangeRequest> received = request;
+            if (received == null) {
+                end(Status.INTERNAL.withDescription("a range stream takes exactly one request message"));
+                return;
+            }
+            Status rejection = checks.check(DESCRIPTOR, metadata, received);
+            if (rejection != null) {
+                end(rejection);
+                return;
+            }
+            RangeRequest whole = requireNonNull(received.message());
+            if (CallChecks.needsLeader(metadata)) {
+                leader.watch(this);
+            }
+            try {
+                TxnChecks.check(whole);
+                RangeQuery checked = RangeQuery.fromRequest(whole);
+                if (!checked.isKeyOrdered()) {
+                    throw EtcdError.RANGE_STREAM_SORTED.exception();
+                }
+                if (checked.isFiltered()) {
+                    throw EtcdError.RANGE_STREAM_FILTERED.exception();
+                }
+                query = checked;
+                Runnable start = () -> {
+                    try {
+                        check(whole);
+                    } catch (RuntimeException refusal) {
+                        end(GrpcErrors.statusOf(refusal));
+                        return;
+                    }
+                    synchronized (this) {
+                        started = true;
+                    }
+                    goOn();
+                };
+                if (whole.getSerializable()) {
+                    start.run();
+                } else {
+                    gate.linearizable(start, why -> end(GrpcErrors.statusOf(why)));
+                }
+            } catch (RuntimeException failure) {
+                end(GrpcErrors.statusOf(failure));
+            }
+        }
+
+        /** The leader has been away for too long. The end may have to wait for a part that is being sent. */
+        @Override
+        public void run() {
+            try {
+                readers.execute(() -> end(EtcdError.NO_LEADER.status()));
+            } catch (RejectedExecutionException full) {
+                // This is called again as long as there is no leader.
+            }
+        }
+
+        /**
+         * Authorizes the caller for the whole stream. Whether permissions have changed meanwhile is checked at its end.
+         */
+        private void check(RangeRequest asked) {
+            AuthState auth = access.state();
+            if (auth.enabled()) {
+                Caller found = access.callerOf(Credentials.of(call, metadata), auth);
+                Access.require(new CommandAccess(auth, found, lease -> List.of()).refusal(asked));
+                caller = found;
+            }
+        }
+
+        @Override
+        public void onReady() {
+            goOn();
+        }
+
+        @Override
+        public void onComplete() {
+            leader.forget(this);
+            synchronized (this) {
+                giveBack();
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            leader.forget(this);
+            synchronized (this) {
+                giveBack();
+                if (!finished) {
+                    finished = true;
+                    counters.handled(Status.Code.CANCELLED.value(), start);
+                }
+            }
+            if (record != null) {
+                record.end(Status.Code.CANCELLED);
+            }
+        }
+
+        /** Reads the next part if nobody does, and the transport can take it. */
+        private void goOn() {
+            synchronized (this) {
+                if (!started || stepping || finished || !call.isReady()) {
+                    return;
+                }
+                stepping = true;
+            }
+            try {
+                readers.execute(this::step);
+            } catch (RejectedExecutionException full) {
+                end(EtcdError.TOO_MANY_REQUESTS.status());
+            }
+        }
+
+        private void step() {
+            try {
+                RangeQuery whole = query;
+                if (whole != null) {
+                    RangeChunks begun = parts;
+                    send(begun == null ? begin(whole) : begun);
+                }
+            } catch (RuntimeException failure) {
+                end(GrpcErrors.statusOf(failure));
+                return;
+            }
+            synchronized (this) {
+                stepping = false;
+            }
+            goOn();
+        }
+
+        private RangeChunks begin(RangeQuery asked) {
+            headerRevision = store.currentRevision();
+            RangeQuery pinned = asked.revision() > 0 ? asked : asked.atRevision(headerRevision);
+            RangeChunks begun = new RangeChunks(store, pinned, targetBytes);
+            parts = begun;
+            return begun;
+        }
+
+        private void send(RangeChunks range) {
+            ResponseBody kvs = range.read();
+            if (!range.isComplete()) {
+                message(NO_HEADER, kvs);
+                return;
+            }
+            ResponseBody body = new BodyBuilder()
+                    .body(kvs)
+                    .bool(MORE, range.hasMore())
+                    .varint(COUNT, range.count())
+                    .build();
+            message(headers.field(headerRevision), body);
+            access.requireUnchangedSince(caller);
+            end(Status.OK);
+        }
+
+        private void message(byte[] header, ResponseBody rest) {
+            synchronized (this) {
+                if (!finished && !call.isCancelled()) {
+                    EncodedResponse part = new EncodedResponse(
+                            NO_HEADER,
+                            new BodyBuilder().message(1, header, rest).build());
+                    take(part.size());
+                    if (!headersSent) {
+                        headersSent = true;
+                        call.sendHeaders(new Metadata());
+                    }
+                    counters.sent(part.size());
+                    if (!GrpcErrors.send(call, part)) {
+                        ended(Status.Code.CANCELLED);
+                    }
+                }
+            }
+        }
+
+        /** For the newest part, and for what of those before may still wait: the transport was ready for another. */
+        private void take(long bytes) {
+            giveBack();
+            long waiting = Math.min(sent, targetBytes) + bytes;
+            sent += bytes;
+            if (waiting >= ResponseBudget.LEAST_BYTES) {
+                if (!budget.take(waiting)) {
+                    throw EtcdError.TOO_MANY_REQUESTS.exception();
+                }
+                held = waiting;
+            }
+        }
+
+        private void giveBack() {
+            if (held > 0) {
+                budget.give(held);
+                held = 0;
+            }
+        }
+
+        private void end(Status status) {
+            synchronized (this) {
+                if (!finished && !call.isCancelled()) {
+                    ended(status.getCode());
+                    call.close(status, new Metadata());
+                }
+            }
+        }
+
+        private void ended(Status.Code result) {
+            finished = true;
+            counters.handled(result.value(), start);
+            if (record != null) {
+                record.revision(headerRevision).end(result);
+            }
+        }
+    }
+}

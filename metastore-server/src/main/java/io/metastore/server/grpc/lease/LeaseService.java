@@ -1,0 +1,299 @@
+package io.metastore.server.grpc.lease;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrantResponse;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.LeaseKeepAliveResponse;
+import io.metastore.api.rpc.LeaseLeasesRequest;
+import io.metastore.api.rpc.LeaseLeasesResponse;
+import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.api.rpc.LeaseRevokeResponse;
+import io.metastore.api.rpc.LeaseStatus;
+import io.metastore.api.rpc.LeaseTimeToLiveRequest;
+import io.metastore.api.rpc.LeaseTimeToLiveResponse;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.auth.Credentials;
+import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.grpc.wire.UnaryResponse;
+import io.metastore.server.lease.LeaseAuthority;
+import io.metastore.server.lease.LeaseAuthority.LeaseTime;
+import io.metastore.storage.auth.AuthState;
+import io.metastore.storage.auth.Caller;
+import io.metastore.storage.lease.Lease;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandAccess;
+import io.metastore.storage.state.LeaseBound;
+import io.metastore.storage.state.Outcome;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** etcdserverpb.Lease. Grants and revokes go through the log, renewals to the one who counts the time. */
+public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+    /** Tries to find a free id; with 63 random bits the second is hardly ever needed. */
+    private static final int MAX_ID_CHOICES = 10;
+
+    private final Parts parts;
+
+    /**
+     * What the service is made of.
+     *
+     * @param submit proposes a command
+     * @param spaceCheck throws where there is no room for a command
+     * @param idsByRemaining the leases this member knows of, those that end first first
+     * @param count how many those are
+     * @param maxLeases with as many no other is granted
+     * @param keysOf the keys attached to a lease; may read the disk
+     * @param bound whether members have the memory to end a lease
+     * @param readers runs what may read the disk
+     * @param urgentReaders the same for renewals, which must not wait behind large reads: their leases would end
+     * @param randomId a source of ids; must not be guessed by its earlier ones
+     */
+    public record Parts(
+            Function<Command, CompletableFuture<Outcome>> submit,
+            Consumer<Command> spaceCheck,
+            LeaseAuthority authority,
+            Supplier<List<Long>> idsByRemaining,
+            IntSupplier count,
+            int maxLeases,
+            LongFunction<List<Key>> keysOf,
+            LeaseBound bound,
+            Executor readers,
+            Executor urgentReaders,
+            LongSupplier revision,
+            ResponseHeaders headers,
+            Access access,
+            long minTtlSeconds,
+            LongSupplier randomId) {}
+
+    public LeaseService(Parts parts) {
+        this.parts = parts;
+    }
+
+    /**
+     * Shorter leases could end before a new leader is found who knows of them: one and a half election timeouts, in whole
+     * heartbeats (etcd: server.go, minTTL).
+     */
+    public static long minTtlSeconds(Duration heartbeat, Duration electionTimeout) {
+        long heartbeats = 3 * electionTimeout.dividedBy(heartbeat) / 2;
+        return (heartbeats * heartbeat.toMillis() + 999) / 1000;
+    }
+
+    @Override
+    public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> client) {
+        grant(request, parts.access.credentials(), MAX_ID_CHOICES)
+                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    private CompletableFuture<LeaseGrantResponse> grant(
+            LeaseGrantRequest request, Credentials caller, int choicesLeft) {
+        boolean choose = request.getID() == Lease.NONE;
+        LeaseGrantRequest effective = LeaseGrantRequest.newBuilder()
+                .setID(choose ? chooseId() : request.getID())
+                .setTTL(Math.max(request.getTTL(), parts.minTtlSeconds))
+                .build();
+        return submit(caller, new Command.LeaseGrant(effective)).thenCompose(outcome -> {
+            if (choose && choicesLeft > 1 && isTaken(outcome)) {
+                return grant(request, caller, choicesLeft - 1);
+            }
+            return CompletableFuture.completedFuture(LeaseGrantResponse.newBuilder()
+                    .setHeader(parts.headers.at(outcome.orThrow().revision()))
+                    .setID(effective.getID())
+                    .setTTL(effective.getTTL())
+                    .build());
+        });
+    }
+
+    private static boolean isTaken(Outcome outcome) {
+        return outcome instanceof Outcome.Rejected rejected && rejected.error() == EtcdError.LEASE_EXIST;
+    }
+
+    private long chooseId() {
+        long id = parts.randomId.getAsLong() & Long.MAX_VALUE;
+        return id == Lease.NONE ? 1 : id;
+    }
+
+    @Override
+    public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> client) {
+        Credentials caller = parts.access.credentials();
+        requireNotTooLarge(request.getID())
+                .thenCompose(fits -> submit(caller, new Command.LeaseRevoke(request)))
+                .thenApply(outcome -> LeaseRevokeResponse.newBuilder()
+                        .setHeader(parts.headers.at(outcome.orThrow().revision()))
+                        .build())
+                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    /** In the log, the end of one that is too large would end every member, and again at each start. */
+    private CompletableFuture<Void> requireNotTooLarge(long id) {
+        try {
+            if (!parts.bound.hasManyKeys(id)) {
+                return CompletableFuture.completedFuture(null);
+            }
+        } catch (RuntimeException unreadable) {
+            return CompletableFuture.failedFuture(unreadable);
+        }
+        return readOn(parts.readers, () -> parts.bound.isTooLarge(id)).thenAccept(tooLarge -> {
+            if (tooLarge) {
+                throw EtcdError.REQUEST_TOO_LARGE.exception();
+            }
+        });
+    }
+
+    private CompletableFuture<Outcome> submit(Credentials caller, Command command) {
+        try {
+            parts.spaceCheck.accept(command);
+            parts.access.requireUser(caller);
+            if (command instanceof Command.LeaseGrant) {
+                requireRoomForLease();
+            }
+            return parts.submit.apply(parts.access.asked(caller, command));
+        } catch (RuntimeException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+    }
+
+    /** Before the log, so members may differ in their bounds; grants that are on their way are not counted. */
+    private void requireRoomForLease() {
+        if (parts.count.getAsInt() >= parts.maxLeases) {
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription("too many leases: the limit is " + parts.maxLeases + " (--max-leases)")
+                    .asRuntimeException();
+        }
+    }
+
+    @Override
+    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> client) {
+        Credentials caller = Credentials.current();
+        return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller));
+    }
+
+    /** The revision is that before the renewal, as etcd has it. */
+    private CompletableFuture<LeaseKeepAliveResponse> renew(long id, Credentials caller) {
+        LeaseKeepAliveResponse.Builder response =
+                LeaseKeepAliveResponse.newBuilder().setHeader(header()).setID(id);
+        return checked(parts.urgentReaders, caller, permit -> permit.refusalToChangeLease(id))
+                .thenCompose(auth -> parts.authority.renew(id))
+                .thenApply(ttl -> response.setTTL(ttl).build());
+    }
+
+    /**
+     * Answers what was checked against: at once while auth is off, and to administrators. For others what is attached
+     * to a lease may have to be read, so that leaves the event loop.
+     */
+    private CompletableFuture<AuthState> checked(
+            Executor readers, Credentials credentials, Function<CommandAccess, @Nullable EtcdError> check) {
+        AuthState auth = parts.access.state();
+        if (!auth.enabled()) {
+            return CompletableFuture.completedFuture(auth);
+        }
+        try {
+            Caller caller = parts.access.callerOf(credentials, auth);
+            Access.require(auth.refusalToAnonymous(caller));
+            if (auth.refusalToAdminister(caller) == null) {
+                return CompletableFuture.completedFuture(auth);
+            }
+            return readOn(readers, () -> {
+                Access.require(check.apply(new CommandAccess(auth, caller, parts.keysOf)));
+                parts.access.requireUnchangedSince(auth);
+                return auth;
+            });
+        } catch (RuntimeException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+    }
+
+    /** What there is no room for fails like any other read; thrown, it would end the call without a word of why. */
+    private static <T> CompletableFuture<T> readOn(Executor readers, Supplier<T> work) {
+        try {
+            return CompletableFuture.supplyAsync(work, readers);
+        } catch (RejectedExecutionException full) {
+            return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+        }
+    }
+
+    @Override
+    public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
+        CompletableFuture<LeaseTimeToLiveResponse> answer = request.getKeys()
+                ? timeToLiveWithKeys(request, Credentials.current())
+                : parts.authority.timeToLive(request.getID()).thenApply(known -> timeToLive(request, known));
+        answer.whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveWithKeys(
+            LeaseTimeToLiveRequest request, Credentials caller) {
+        long id = request.getID();
+        CompletableFuture<AuthState> allowed = checked(parts.readers, caller, permit -> permit.refusalToSeeLease(id));
+        return allowed.thenCompose(auth -> parts.authority
+                .timeToLive(id)
+                .thenCompose(known -> readOn(parts.readers, () -> timeToLive(request, known)))
+                .thenApply(response -> {
+                    if (auth.enabled()) {
+                        parts.access.requireUnchangedSince(auth);
+                    }
+                    return response;
+                }));
+    }
+
+    private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest request, LeaseTime time) {
+        LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder()
+                .setHeader(header())
+                .setID(request.getID())
+                .setTTL(time.ttlSeconds())
+                .setGrantedTTL(time.grantedSeconds());
+        if (request.getKeys() && !time.equals(LeaseTime.UNKNOWN)) {
+            for (Key key : parts.keysOf.apply(request.getID())) {
+                response.addKeys(com.google.protobuf.ByteString.copyFrom(key.bytes()));
+            }
+        }
+        return response.build();
+    }
+
+    @Override
+    public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
+        Credentials caller = Credentials.current();
+        // There may be a million, which take a second to sort.
+        readOn(parts.readers, parts.idsByRemaining)
+                .thenCompose(ids -> checked(parts.readers, caller, permit -> refusalToSeeAll(permit, ids))
+                        .thenApply(auth -> leases(ids)))
+                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    /** Listing leases takes permission on the keys of every one of them. */
+    private static @Nullable EtcdError refusalToSeeAll(CommandAccess permit, List<Long> ids) {
+        for (long id : ids) {
+            EtcdError refusal = permit.refusalToSeeLease(id);
+            if (refusal != null) {
+                return refusal;
+            }
+        }
+        return null;
+    }
+
+    private LeaseLeasesResponse leases(List<Long> ids) {
+        LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
+        for (long id : ids) {
+            response.addLeases(LeaseStatus.newBuilder().setID(id));
+        }
+        return response.build();
+    }
+
+    private io.metastore.api.rpc.ResponseHeader header() {
+        return parts.headers.at(parts.revision.getAsLong());
+    }
+}

@@ -1,0 +1,381 @@
+package io.metastore.server.replication;
+
+import io.metastore.api.EtcdError;
+import io.metastore.raft.Leadership;
+import io.metastore.raft.PeerTransport;
+import io.metastore.raft.RaftException;
+import io.metastore.raft.RaftNode;
+import io.metastore.server.metrics.RequestMetrics;
+import io.metastore.server.peer.PeerException;
+import io.metastore.server.peer.PeerNetwork;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandCodec;
+import io.metastore.storage.state.Outcome;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Proposes commands to raft, each at most once. If another member leads, it is sent the entry and proposes it; this member
+ * learns the outcome when it applies the entry itself. Commands that are known not to have been proposed, because there was
+ * no leader or the member that was asked no longer led, wait for a leader.
+ *
+ * <p>Everything that an event loop submits during one wake-up (a tick) goes into one raft entry, proposed by a task at the
+ * end of the tick: no extra thread and no timer, so no added latency under little load. A tick belongs to its loop's
+ * thread. Callers without an event loop propose at once.
+ */
+public final class Proposer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
+
+    /** Bounds one raft entry; a tick with more makes several. */
+    private static final int MAX_ENTRY_BYTES = 512 << 10;
+    /**
+     * Bounds one raft entry too: the first commands of a long tick are written to disk while later ones are still being
+     * read.
+     */
+    private static final int MAX_ENTRY_COMMANDS = 64;
+    /** etcd's bound between committed and applied index before it refuses (etcd: maxGapBetweenApplyAndCommitIndex). */
+    private static final long MAX_GAP_ENTRIES = 5000;
+
+    private final RaftNode raft;
+    private final PeerNetwork peers;
+    private final OwnProposals own;
+    private final TimeoutCause timeouts;
+    private final long memberId;
+    private final int maxRequestBytes;
+    private final LoopContext shared;
+    private final long timeoutNanos;
+    private final AtomicLong sequence;
+    private final Map<LoopContext, Tick> ticks = new ConcurrentHashMap<>();
+    private final Queue<CommandProposal> pending = new ConcurrentLinkedQueue<>();
+    private final Queue<CommandProposal> parked = new ConcurrentLinkedQueue<>();
+    private volatile boolean closed;
+    private final LongAdder failures = new LongAdder();
+    private final RequestMetrics metrics;
+
+    /**
+     * @param firstSequence where this process starts numbering its entries; random, so that no other run of this member used it
+     * @param shared the context of submitters that have no event loop
+     */
+    public Proposer(
+            RaftNode raft,
+            PeerNetwork peers,
+            OwnProposals own,
+            TimeoutCause timeouts,
+            long memberId,
+            long firstSequence,
+            int maxRequestBytes,
+            LoopContext shared,
+            Duration requestTimeout,
+            RequestMetrics metrics) {
+        this.metrics = metrics;
+        this.raft = raft;
+        this.peers = peers;
+        this.own = own;
+        this.timeouts = timeouts;
+        this.memberId = memberId;
+        this.sequence = new AtomicLong(firstSequence);
+        this.maxRequestBytes = maxRequestBytes;
+        this.shared = shared;
+        this.timeoutNanos = requestTimeout.toNanos();
+    }
+
+    /** Any thread; the listener is called on the calling event loop, or on the shared context. */
+    public void submit(Command command, OutcomeListener listener) {
+        LoopContext context = LoopContext.current();
+        int size = CommandCodec.sizeOf(command);
+        if (size > maxRequestBytes) {
+            metrics.failed(List.of(command), 0);
+            listener.failed(EtcdError.REQUEST_TOO_LARGE.exception());
+            return;
+        }
+        if (context != null) {
+            ticks.computeIfAbsent(context, Tick::new).add(command, size, listener);
+        } else if (isBehind()) {
+            listener.failed(EtcdError.TOO_MANY_REQUESTS.exception());
+        } else {
+            propose(new ArrayList<>(List.of(command)), new ArrayList<>(List.of(listener)), shared, System.nanoTime());
+        }
+    }
+
+    /** As {@link #submit(Command, OutcomeListener)}, in an entry without others: all of an entry is applied at once. */
+    public void submitAlone(Command command, OutcomeListener listener) {
+        proposeTick();
+        submit(command, listener);
+        proposeTick();
+    }
+
+    /** What the calling event loop has taken in so far becomes an entry now. */
+    private void proposeTick() {
+        LoopContext context = LoopContext.current();
+        Tick tick = context == null ? null : ticks.get(context);
+        if (tick != null) {
+            tick.run();
+        }
+    }
+
+    private boolean isBehind() {
+        return raft.isBehind(MAX_GAP_ENTRIES);
+    }
+
+    /** Whether the command would be refused for its size, whatever else speaks against it. */
+    public boolean isTooLarge(Command command) {
+        return CommandCodec.sizeOf(command) > maxRequestBytes;
+    }
+
+    /** Any thread; completes on the calling event loop, or on the shared context. */
+    public CompletableFuture<Outcome> submit(Command command) {
+        CompletableFuture<Outcome> future = new CompletableFuture<>();
+        submit(command, new OutcomeListener() {
+            @Override
+            public void applied(Outcome outcome) {
+                future.complete(outcome);
+            }
+
+            @Override
+            public void failed(Throwable why) {
+                future.completeExceptionally(why);
+            }
+        });
+        return future;
+    }
+
+    /**
+     * Has this member propose a command as the leader of a term, or nobody. Completes when it is applied here; that it
+     * fails need not mean that it never will be.
+     */
+    public CompletableFuture<Void> submitAsLeader(Command command, long term) {
+        List<Command> commands = List.of(command);
+        byte[] entry = CommandCodec.encode(memberId, sequence.getAndIncrement(), commands);
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        raft.propose(new ForwardedProposal(ByteBuffer.wrap(entry), commands, term, new PeerTransport.Reply() {
+            @Override
+            public void answered(byte[] nothing) {
+                applied.complete(null);
+            }
+
+            @Override
+            public void failed(Exception why) {
+                applied.completeExceptionally(why);
+            }
+        }));
+        return applied;
+    }
+
+    /** Proposes an entry without commands, which changes nothing but the length of the log. */
+    public void submitNothing() {
+        propose(List.of(), List.of(), shared, System.nanoTime());
+    }
+
+    /** Fails what has waited too long; called from time to time. What is failed may still take effect. */
+    public void expire(long nowNanos) {
+        for (CommandProposal oldest = pending.peek(); oldest != null; oldest = pending.peek()) {
+            if (!oldest.isSettled()) {
+                if (nowNanos - oldest.startNanos() < timeoutNanos) {
+                    return;
+                }
+                oldest.failOnOrigin(timeouts.of(oldest.startNanos()).exception());
+            }
+            own.remove(oldest);
+            pending.remove(oldest);
+        }
+    }
+
+    /** Requests that wait for their entry; costs a walk over the entries under way. */
+    public long pendingCommands() {
+        return pending.stream()
+                .filter(proposal -> !proposal.isSettled())
+                .mapToLong(proposal -> proposal.commands().size())
+                .sum();
+    }
+
+    /** Requests whose entry failed, or was not applied in time. */
+    public long failedCommands() {
+        return failures.sum();
+    }
+
+    /** Proposes what waits for a leader; called when there is one, and from time to time. */
+    public void retryParked() {
+        if (parked.isEmpty()) {
+            return;
+        }
+        if (!raft.leadership().hasLeader()) {
+            forgetParked();
+            return;
+        }
+        for (int left = parked.size(); left > 0; left--) {
+            CommandProposal next = parked.poll();
+            if (next == null) {
+                return;
+            }
+            if (next.isSettled()) {
+                own.remove(next); // raft may have refused it after its time
+            } else {
+                route(next);
+            }
+        }
+    }
+
+    /** What nobody waits for any more takes no room from others, however long there is no leader. */
+    private void forgetParked() {
+        for (CommandProposal oldest = parked.peek(); oldest != null && oldest.isSettled(); oldest = parked.peek()) {
+            own.remove(oldest);
+            parked.remove(oldest);
+        }
+    }
+
+    /** Fails everything that waits, as this member applies nothing any more. It may still take effect. */
+    @Override
+    public void close() {
+        closed = true;
+        for (CommandProposal left = pending.poll(); left != null; left = pending.poll()) {
+            left.failOnOrigin(EtcdError.STOPPED.exception());
+        }
+        parked.clear();
+    }
+
+    /** The largest entry that a member makes. */
+    static int maxEntryBytes(int maxRequestBytes) {
+        return MAX_ENTRY_BYTES + maxRequestBytes + (64 << 10);
+    }
+
+    private void propose(List<Command> commands, List<OutcomeListener> listeners, LoopContext origin, long startNanos) {
+        long first = sequence.getAndAdd(Math.max(1, commands.size()));
+        ByteBuffer entry = ByteBuffer.wrap(CommandCodec.encode(memberId, first, commands));
+        CommandProposal proposal = new CommandProposal(
+                entry, first, commands, listeners, origin, startNanos, this::notApplied, failures, metrics);
+        forgetSettled();
+        pending.add(proposal);
+        if (closed) {
+            proposal.failOnOrigin(EtcdError.STOPPED.exception());
+        } else if (raft.isSoleVoter() && raft.leadership().self()) {
+            raft.propose(proposal);
+        } else if (own.hasRoomFor(proposal)) {
+            own.add(proposal);
+            route(proposal);
+        } else {
+            refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
+        }
+    }
+
+    private void route(CommandProposal proposal) {
+        Leadership leadership = raft.leadership();
+        if (leadership.self()) {
+            raft.propose(proposal);
+        } else if (leadership.hasLeader()) {
+            forward(proposal, leadership.leaderMemberId());
+        } else {
+            parked.add(proposal);
+        }
+    }
+
+    private void forward(CommandProposal proposal, long leader) {
+        var unused = peers.callWithEntries(
+                        leader, ProposalService.METHOD, proposal.data().array(), Duration.ofNanos(timeoutNanos))
+                .whenComplete((applied, failure) -> {
+                    if (failure instanceof PeerException known) {
+                        notProposed(proposal, known);
+                    }
+                });
+    }
+
+    private void notProposed(CommandProposal proposal, PeerException why) {
+        switch (why.kind()) {
+            case NOT_SENT, NOT_LEADER -> parked.add(proposal);
+            case BUSY -> refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
+            case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(why.etcdError(), EtcdError.TIMEOUT));
+            case UNKNOWN -> LOG.debug("a forwarded proposal is left to its fate", why);
+        }
+    }
+
+    /** Told by raft, on any thread. */
+    private void notApplied(CommandProposal proposal, RaftException why) {
+        if (why instanceof RaftException.Refused refused) {
+            switch (refused.reason()) {
+                case NOT_LEADER -> {
+                    own.add(proposal);
+                    parked.add(proposal);
+                }
+                case BUSY -> refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
+                case TIMEOUT -> refuse(proposal, EtcdError.TIMEOUT);
+                case STOPPED -> refuse(proposal, EtcdError.STOPPED);
+            }
+        } else if (!own.contains(proposal)) {
+            proposal.failOnOrigin(why);
+        }
+        // Otherwise the next leader may still commit it. It is answered when this member applies it, or times out.
+    }
+
+    private void refuse(CommandProposal proposal, EtcdError error) {
+        own.remove(proposal);
+        proposal.failOnOrigin(error.exception());
+    }
+
+    /**
+     * Done for each new entry rather than by {@link #expire}: requests held until then would be promoted to the old
+     * generation.
+     */
+    private void forgetSettled() {
+        for (CommandProposal oldest = pending.peek(); oldest != null && oldest.isSettled(); oldest = pending.peek()) {
+            pending.remove(oldest);
+        }
+    }
+
+    /** What one event loop has taken in since it last proposed. Confined to that loop's thread. */
+    private final class Tick implements Runnable {
+        private final LoopContext context;
+        private List<Command> commands = new ArrayList<>();
+        private List<OutcomeListener> listeners = new ArrayList<>();
+        private int bytes;
+        private long startNanos;
+
+        Tick(LoopContext context) {
+            this.context = context;
+        }
+
+        void add(Command command, int size, OutcomeListener listener) {
+            // Asked once per entry, because raft may take a lock to answer.
+            if (commands.isEmpty() && isBehind()) {
+                listener.failed(EtcdError.TOO_MANY_REQUESTS.exception());
+                return;
+            }
+            if (bytes > 0 && bytes + size > MAX_ENTRY_BYTES) {
+                run();
+            }
+            if (commands.isEmpty()) {
+                startNanos = System.nanoTime();
+                context.execute(this);
+            }
+            commands.add(command);
+            listeners.add(listener);
+            bytes += size;
+            if (commands.size() == MAX_ENTRY_COMMANDS) {
+                run();
+            }
+        }
+
+        @Override
+        public void run() {
+            if (commands.isEmpty()) {
+                return;
+            }
+            List<Command> full = commands;
+            List<OutcomeListener> waiting = listeners;
+            commands = new ArrayList<>();
+            listeners = new ArrayList<>();
+            bytes = 0;
+            propose(full, waiting, context, startNanos);
+        }
+    }
+}

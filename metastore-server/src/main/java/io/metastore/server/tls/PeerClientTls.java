@@ -1,0 +1,93 @@
+package io.metastore.server.tls;
+
+import io.metastore.server.auth.PemKeys;
+import io.metastore.server.auth.SecretFiles;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calling side of TLS between members: shows this member's certificate, and verifies that of who is called against the
+ * authorities and the host that is called (etcd: client/pkg/transport/listener.go, ClientConfig). Where certificates are signed
+ * by themselves there is nothing to verify them against, and none is shown. Files that change hold for the next connection.
+ *
+ * <p>Thread-safe.
+ */
+public final class PeerClientTls {
+    private static final ApplicationProtocolConfig PROTOCOLS = new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN,
+            ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+            "h2");
+
+    private final TlsConfig config;
+    /** Null until a member is called with TLS, where no file is configured that could be wrong. */
+    private volatile @Nullable ReloadedContext context;
+
+    private PeerClientTls(TlsConfig config) {
+        this.config = config;
+    }
+
+    /**
+     * Reads the files. Where TLS is not configured most members never call with it, and a start should not wait for its
+     * library and the authorities of the system.
+     *
+     * @throws IOException if the files cannot be used, with a message for the operator
+     */
+    public static PeerClientTls load(TlsConfig config) throws IOException {
+        PeerClientTls tls = new PeerClientTls(config);
+        if (config.client() != null) {
+            SecretFiles.warnIfShared(config.client().key());
+        }
+        if (config.hasServerCertificate() || config.client() != null || config.trustedCa() != null) {
+            tls.context = read(config);
+        }
+        return tls;
+    }
+
+    private static ReloadedContext read(TlsConfig config) throws IOException {
+        CertificateFiles shown = config.client() != null ? config.client() : config.server();
+        return new ReloadedContext(shown, config.trustedCa(), files -> context(config, files));
+    }
+
+    /** For one connection, with the files as they are now. */
+    public SslContext context() {
+        ReloadedContext made = context;
+        return (made == null ? make() : made).current();
+    }
+
+    private synchronized ReloadedContext make() {
+        ReloadedContext made = context;
+        if (made == null) {
+            try {
+                made = read(config);
+            } catch (IOException unusable) {
+                throw new UncheckedIOException(unusable);
+            }
+            context = made;
+        }
+        return made;
+    }
+
+    /** Whether there is a context already. */
+    boolean isMade() {
+        return context != null;
+    }
+
+    private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
+        SslContextBuilder builder = SslContextBuilder.forClient()
+                .applicationProtocolConfig(PROTOCOLS)
+                .trustManager(MemberTrustManager.of(config, files.trustedCa()));
+        if (files.certificate().length > 0) {
+            X509Certificate[] chain = ReloadedContext.certificates(files.certificate());
+            builder.keyManager(PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
+        }
+        return Contexts.build(builder, config, files);
+    }
+}

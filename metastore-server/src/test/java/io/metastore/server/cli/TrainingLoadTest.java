@@ -1,0 +1,87 @@
+package io.metastore.server.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.PutResponse;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.api.rpc.TxnResponse;
+import io.metastore.server.process.Eventually;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** With a member that knows nothing but some requests on keys. */
+@Timeout(30)
+class TrainingLoadTest {
+    private static final class Keys extends KVGrpc.KVImplBase {
+        private final int failing;
+        private final AtomicInteger puts = new AtomicInteger();
+
+        /** @param failing how many puts fail before one succeeds */
+        Keys(int failing) {
+            this.failing = failing;
+        }
+
+        @Override
+        public void put(PutRequest request, StreamObserver<PutResponse> client) {
+            if (puts.incrementAndGet() <= failing) {
+                client.onError(Status.UNAVAILABLE.asRuntimeException());
+            } else {
+                answer(client, PutResponse.getDefaultInstance());
+            }
+        }
+
+        @Override
+        public void range(RangeRequest request, StreamObserver<RangeResponse> client) {
+            answer(client, RangeResponse.getDefaultInstance());
+        }
+
+        @Override
+        public void txn(TxnRequest request, StreamObserver<TxnResponse> client) {
+            answer(client, TxnResponse.getDefaultInstance());
+        }
+
+        private static <T> void answer(StreamObserver<T> client, T response) {
+            client.onNext(response);
+            client.onCompleted();
+        }
+    }
+
+    private static long train(Keys keys) throws Exception {
+        Server server = InProcessServerBuilder.forName("training-load-test")
+                .addService(keys)
+                .build()
+                .start();
+        ManagedChannel channel =
+                InProcessChannelBuilder.forName("training-load-test").build();
+        try {
+            return new TrainingLoad(channel, 1).run();
+        } finally {
+            channel.shutdownNow();
+            server.shutdownNow().awaitTermination();
+        }
+    }
+
+    /** On a busy machine a second may be over before twenty have failed. */
+    @Test
+    void goesOnAfterRequestsThatFail() {
+        assertThat(Eventually.holds(Duration.ofSeconds(20), () -> train(new Keys(20)) > 0))
+                .isTrue();
+    }
+
+    @Test
+    void tellsThatNothingSucceeded() throws Exception {
+        assertThat(train(new Keys(Integer.MAX_VALUE))).isZero();
+    }
+}

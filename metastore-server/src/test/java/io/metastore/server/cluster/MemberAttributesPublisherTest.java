@@ -1,0 +1,53 @@
+package io.metastore.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.api.EtcdError;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.state.Outcome;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+class MemberAttributesPublisherTest {
+
+    @Test
+    void isTriedUntilTheMemberEnds() {
+        AtomicInteger attempts = new AtomicInteger();
+        MemberAttributesPublisher publication = new MemberAttributesPublisher(
+                new MemberStore(new MemoryEngine()),
+                command -> {
+                    attempts.incrementAndGet();
+                    return CompletableFuture.failedFuture(EtcdError.TIMEOUT.exception());
+                },
+                () -> false,
+                () -> attempts.get() == 2);
+
+        assertThatThrownBy(() -> publication.publish(new Member(1, "a", List.of(), List.of(), false), List.of()))
+                .isInstanceOf(StartException.class)
+                .hasMessage("ended before it had published itself");
+    }
+
+    /** Of two members, the other cannot go on alone before both have agreed on that. */
+    @Test
+    void aMemberThatWasRemovedTakesPartUntilTheOthersCanDoWithout() {
+        AtomicInteger looks = new AtomicInteger();
+        MemberAttributesPublisher publication = new MemberAttributesPublisher(
+                new MemberStore(new MemoryEngine()),
+                command -> CompletableFuture.completedFuture(new Outcome.Rejected(EtcdError.MEMBER_NOT_FOUND)),
+                () -> looks.incrementAndGet() == 3,
+                () -> false);
+
+        assertThatThrownBy(() -> publication.publish(new Member(1, "a", List.of(), List.of(), false), List.of()))
+                .isInstanceOf(StartException.class)
+                .hasMessage("the member has been permanently removed from the cluster");
+        assertThat(looks).hasValue(3);
+    }
+}

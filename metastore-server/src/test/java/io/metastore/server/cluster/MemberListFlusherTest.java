@@ -1,0 +1,76 @@
+package io.metastore.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.engine.MemoryEngine;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+class MemberListFlusherTest {
+
+    private final MemoryEngine engine = new MemoryEngine();
+    private final MemberStore store = new MemberStore(engine);
+    private final AtomicInteger flushes = new AtomicInteger();
+    private final AtomicBoolean busy = new AtomicBoolean();
+    private final AtomicBoolean room = new AtomicBoolean(true);
+    private final MemberListFlusher durable =
+            new MemberListFlusher(store, room::get, flushes::incrementAndGet, task -> {
+                if (busy.get()) {
+                    throw new RejectedExecutionException("busy");
+                }
+                task.run();
+            });
+
+    private void put(long id, String name) {
+        EngineBatch batch = engine.newBatch();
+        store.put(batch, new Member(id, name, List.of(), List.of(), false));
+        engine.write(batch);
+        store.publish();
+    }
+
+    @Test
+    void eachChangeOfTheListIsBroughtToDisk() {
+        put(1, "a");
+        durable.follow();
+        assertThat(flushes).as("of one that is alone").hasValue(0);
+
+        put(2, "");
+        durable.follow();
+        durable.follow();
+        assertThat(flushes).hasValue(1);
+
+        put(2, "b");
+        durable.follow();
+        assertThat(flushes).hasValue(2);
+    }
+
+    @Test
+    void whatCannotBeDoneNowIsDoneLater() {
+        put(1, "a");
+        put(2, "b");
+        busy.set(true);
+        durable.follow();
+        busy.set(false);
+        durable.follow();
+        assertThat(flushes).hasValue(1);
+    }
+
+    @Test
+    void nothingIsFlushedToADiskThatIsNearlyFull() {
+        put(1, "a");
+        put(2, "b");
+        room.set(false);
+        durable.follow();
+        assertThat(flushes).as("without room").hasValue(0);
+
+        room.set(true);
+        durable.follow();
+        assertThat(flushes).as("with room again").hasValue(1);
+    }
+}

@@ -1,0 +1,93 @@
+package io.metastore.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+class MemberRemovalMonitorTest {
+
+    private static final long SELF = 1;
+
+    private final Set<Long> removed = new HashSet<>();
+    private final Set<Long> needed = new HashSet<>(Set.of(1L, 2L, 3L));
+    private final List<Long> kept = new ArrayList<>();
+    private final List<Long> cutOff = new ArrayList<>();
+    private final AtomicBoolean lastWithVote = new AtomicBoolean();
+    private final AtomicBoolean stopped = new AtomicBoolean();
+    private final MemberRemovalMonitor parting = new MemberRemovalMonitor(
+            SELF, () -> removed, needed::contains, lastWithVote::get, kept::add, cutOff::add, () -> stopped.set(true));
+
+    @Test
+    void whoWasRemovedIsCutOffWhenRaftCanDoWithout() {
+        removed.add(2L);
+        parting.follow();
+        assertThat(kept).containsExactly(2L);
+        assertThat(cutOff).isEmpty();
+
+        needed.remove(2L);
+        parting.follow();
+        parting.follow();
+        assertThat(cutOff).containsExactly(2L);
+    }
+
+    @Test
+    void aMemberThatWasRemovedGoesOnUntilRaftCanDoWithout() {
+        removed.add(SELF);
+        parting.follow();
+        assertThat(stopped).isFalse();
+
+        needed.remove(SELF);
+        parting.follow();
+        assertThat(stopped).isTrue();
+    }
+
+    /** Who is left would have no leader, and would never get what only this one has. */
+    @Test
+    void theOnlyMemberWithAVoteGoesOnUntilAnotherHasOne() {
+        removed.add(SELF);
+        needed.remove(SELF);
+        lastWithVote.set(true);
+        parting.follow();
+        assertThat(stopped).isFalse();
+
+        lastWithVote.set(false);
+        parting.follow();
+        assertThat(stopped).isTrue();
+    }
+
+    /** A large state takes more than a minute to be sent; and with its new vote the other cannot yet do without this one. */
+    @Test
+    void theOnlyMemberWithAVoteGoesOnHoweverLongItTakes() {
+        removed.add(SELF);
+        lastWithVote.set(true);
+        for (int look = 0; look <= MemberRemovalMonitor.PATIENCE; look++) {
+            parting.follow();
+        }
+        assertThat(stopped).isFalse();
+
+        lastWithVote.set(false);
+        parting.follow();
+        assertThat(stopped).isFalse();
+
+        needed.remove(SELF);
+        parting.follow();
+        assertThat(stopped).isTrue();
+    }
+
+    @Test
+    void aMemberThatWasRemovedDoesNotGoOnForEver() {
+        removed.add(SELF);
+        for (int look = 1; look < MemberRemovalMonitor.PATIENCE; look++) {
+            parting.follow();
+        }
+        assertThat(stopped).isFalse();
+
+        parting.follow();
+        assertThat(stopped).isTrue();
+    }
+}

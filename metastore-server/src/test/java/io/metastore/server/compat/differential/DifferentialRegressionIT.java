@@ -1,0 +1,302 @@
+package io.metastore.server.compat.differential;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import io.grpc.Status;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthGrpc;
+import io.metastore.api.rpc.AlarmRequest;
+import io.metastore.api.rpc.AlarmRequest.AlarmAction;
+import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.AuthGrpc;
+import io.metastore.api.rpc.AuthUserDeleteRequest;
+import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.DowngradeRequest;
+import io.metastore.api.rpc.ElectionGrpc;
+import io.metastore.api.rpc.HashKVRequest;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaderRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.LeaseLeasesRequest;
+import io.metastore.api.rpc.LockGrpc;
+import io.metastore.api.rpc.LockRequest;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
+import io.metastore.api.rpc.RequestOp;
+import io.metastore.api.rpc.StatusRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.server.process.Binaries;
+import io.metastore.server.process.ProcessMember;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Differences that random requests once found, each as short as it goes, and what those do not ask. */
+@Tag("compat")
+@Timeout(value = 2, unit = TimeUnit.MINUTES)
+class DifferentialRegressionIT {
+
+    private ProcessMember etcd;
+    private ProcessMember metastore;
+    private Side first;
+    private Side second;
+    private LockStep run;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        etcd = new ProcessMember(Binaries.etcd().withFlags("--unsafe-no-fsync"), directory.resolve("a")).start();
+        metastore =
+                new ProcessMember(Binaries.metastore().withFlags("--unsafe-no-fsync"), directory.resolve("b")).start();
+        first = new Side("etcd", etcd, ProcessMember::channel);
+        second = new Side("metastore", metastore, ProcessMember::channel);
+        run = new LockStep(0, first, second);
+    }
+
+    @AfterEach
+    void stop() {
+        for (AutoCloseable each : new AutoCloseable[] {first, second, etcd, metastore}) {
+            closeQuietly(each);
+        }
+    }
+
+    /** A delete "from this key on" does not count as touching the key that the same txn puts, so both happen. */
+    @Test
+    void keyPutAgainInTheRevisionThatDeletedItHasNoPreviousValue() {
+        put("k1", "old");
+        StreamPair watches = new StreamPair(first, second, false);
+        for (long start : new long[] {0, 2}) {
+            watches.create(
+                    WatchCreateRequest.newBuilder()
+                            .setKey(Keys.utf8("k"))
+                            .setRangeEnd(Keys.ZERO)
+                            .setPrevKv(true)
+                            .setStartRevision(start)
+                            .build(),
+                    -1,
+                    run::fence);
+        }
+        run.call(Rpc.of(KVGrpc.getTxnMethod(), deleteFromK0AndPut(putOf("k1", "new"))));
+        watches.create(
+                WatchCreateRequest.newBuilder()
+                        .setKey(Keys.utf8("k1"))
+                        .setPrevKv(true)
+                        .setStartRevision(3)
+                        .build(),
+                -1,
+                run::fence);
+
+        watches.close(run.fence());
+    }
+
+    /** Where no key is kept etcd's hash leaves out nothing of what a compaction has left, and it counts such a key as none. */
+    @ParameterizedTest
+    @ValueSource(strings = {"k1", "new"})
+    void hashOfARevisionThatDeletesAllAndPutsAKey(String key) {
+        put("k1", "old");
+        put("k2", "old");
+        run.call(Rpc.of(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build()));
+        run.call(Rpc.of(KVGrpc.getTxnMethod(), deleteFromK0AndPut(putOf(key, "new"))));
+        put("k3", "later");
+
+        run.call(Rpc.of(
+                MaintenanceGrpc.getHashKVMethod(),
+                HashKVRequest.newBuilder().setRevision(4).build()));
+    }
+
+    @Test
+    void hashOfARevisionThatDeletesAKeyPutsItAndDeletesItAgain() {
+        put("a", "stays");
+        put("k1", "old");
+        run.call(Rpc.of(
+                KVGrpc.getCompactMethod(),
+                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build()));
+        TxnRequest txn = deleteFromK0AndPut(putOf("k1", "new"));
+        run.call(Rpc.of(
+                KVGrpc.getTxnMethod(),
+                txn.toBuilder().addSuccess(txn.getSuccess(0)).build()));
+
+        run.call(Rpc.of(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()));
+    }
+
+    @Test
+    void streamWithANegativeLimitComesInOneMessage() {
+        for (int i = 0; i < 30; i++) {
+            put("k%02d".formatted(i), "v");
+        }
+        run.call(Rpc.of(
+                KVGrpc.getRangeStreamMethod(),
+                RangeRequest.newBuilder()
+                        .setKey(Keys.utf8("k"))
+                        .setRangeEnd(Keys.utf8("l"))
+                        .setLimit(-5)
+                        .build()));
+    }
+
+    /** These are above the receive limit, and our transport lets them through. */
+    @Test
+    void largeRequestsToOtherServicesThanKv() {
+        ByteString large = ByteString.copyFrom(new byte[3 << 20]);
+        String text = large.toStringUtf8();
+        for (Rpc rpc : List.of(
+                Rpc.of(
+                        AuthGrpc.getUserDeleteMethod(),
+                        AuthUserDeleteRequest.newBuilder().setName(text).build()),
+                Rpc.of(
+                        ClusterGrpc.getMemberAddMethod(),
+                        MemberAddRequest.newBuilder().addPeerURLs(text).build()),
+                Rpc.of(
+                        MaintenanceGrpc.getDowngradeMethod(),
+                        DowngradeRequest.newBuilder().setVersion(text).build()),
+                Rpc.of(LeaseGrpc.getLeaseLeasesMethod(), padded(LeaseLeasesRequest.newBuilder(), large)),
+                Rpc.of(
+                        LeaseGrpc.getLeaseKeepAliveMethod(),
+                        LeaseKeepAliveRequest.getDefaultInstance(),
+                        padded(LeaseKeepAliveRequest.newBuilder(), large)),
+                Rpc.of(
+                        LockGrpc.getLockMethod(),
+                        LockRequest.newBuilder().setName(large).build()),
+                Rpc.of(
+                        ElectionGrpc.getLeaderMethod(),
+                        LeaderRequest.newBuilder().setName(large).build()),
+                Rpc.of(
+                        HealthGrpc.getCheckMethod(),
+                        HealthCheckRequest.newBuilder().setService(text).build()))) {
+            run.call(rpc);
+        }
+    }
+
+    /** With a field that nobody knows. */
+    private static Message padded(Message.Builder request, ByteString with) {
+        UnknownFieldSet.Field field =
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(with).build();
+        return request.setUnknownFields(
+                        UnknownFieldSet.newBuilder().addField(99, field).build())
+                .build();
+    }
+
+    @Test
+    void healthOfAnotherService() {
+        run.call(Rpc.of(
+                HealthGrpc.getCheckMethod(),
+                HealthCheckRequest.newBuilder().setService("other").build()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "other"})
+    void healthIsToldToWhoWatchesIt(String service) {
+        HealthCheckRequest request =
+                HealthCheckRequest.newBuilder().setService(service).build();
+
+        assertThat(watchedHealth(second, request)).isEqualTo(watchedHealth(first, request));
+    }
+
+    private static HealthCheckResponse watchedHealth(Side side, HealthCheckRequest request) {
+        return HealthGrpc.newBlockingStub(side.channel())
+                .withDeadlineAfter(20, TimeUnit.SECONDS)
+                .watch(request)
+                .next();
+    }
+
+    @Test
+    void statusNamesAnAlarmOfMemberZero() {
+        run.call(Rpc.of(
+                MaintenanceGrpc.getAlarmMethod(),
+                AlarmRequest.newBuilder()
+                        .setAction(AlarmAction.ACTIVATE)
+                        .setAlarm(AlarmType.NOSPACE)
+                        .build()));
+        run.call(Rpc.of(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance()));
+    }
+
+    /** etcd 3.7.3 does not survive this one, so it is not asked. */
+    @ParameterizedTest
+    @ValueSource(strings = {"ignore_value", "ignore_lease"})
+    void putThatKeepsWhatTheSameTxnDeletedDoesNoHarm(String option) {
+        put("k1", "old");
+        PutRequest.Builder put = PutRequest.newBuilder().setKey(Keys.utf8("k1"));
+        TxnRequest txn =
+                deleteFromK0AndPut("ignore_value".equals(option) ? put.setIgnoreValue(true) : put.setIgnoreLease(true));
+
+        Answer answer = Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
+
+        System.out.println(option + " of a key deleted in the same txn: " + answer);
+        assertThat(answer.code()).isIn(Status.Code.OK, Status.Code.INVALID_ARGUMENT);
+        second.restart(true);
+        Answer after = Rpc.of(
+                        KVGrpc.getRangeMethod(),
+                        RangeRequest.newBuilder().setKey(Keys.utf8("k1")).build())
+                .on(second.channel())
+                .join();
+        assertThat(after.message(RangeResponse.class).getHeader().getRevision()).isEqualTo(answer.isOk() ? 3 : 2);
+    }
+
+    /** etcd 3.7.3 loses the key, and ends when it is read, so it is not asked. */
+    @Test
+    void keyPutAgainInTheRevisionThatDeletedItOutlivesACompactionToIt() {
+        put("k1", "old");
+        TxnRequest txn = deleteFromK0AndPut(putOf("k1", "new"));
+        Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
+        CompactionRequest compaction =
+                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build();
+        Answer compacted = Rpc.of(KVGrpc.getCompactMethod(), compaction)
+                .on(second.channel())
+                .join();
+        assertThat(compacted.isOk()).isTrue();
+
+        second.restart(true);
+
+        RangeRequest read = RangeRequest.newBuilder().setKey(Keys.utf8("k1")).build();
+        Answer after =
+                Rpc.of(KVGrpc.getRangeMethod(), read).on(second.channel()).join();
+        assertThat(after.message(RangeResponse.class).getKvs(0).getValue()).isEqualTo(Keys.utf8("new"));
+    }
+
+    private void put(String key, String value) {
+        run.call(Rpc.of(KVGrpc.getPutMethod(), putOf(key, value).build()));
+    }
+
+    private static PutRequest.Builder putOf(String key, String value) {
+        return PutRequest.newBuilder().setKey(Keys.utf8(key)).setValue(Keys.utf8(value));
+    }
+
+    private static TxnRequest deleteFromK0AndPut(PutRequest.Builder put) {
+        return TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
+                                .setKey(Keys.utf8("k0"))
+                                .setRangeEnd(Keys.ZERO)))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                .build();
+    }
+
+    private static void closeQuietly(AutoCloseable each) {
+        try {
+            if (each != null) {
+                each.close();
+            }
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
+}

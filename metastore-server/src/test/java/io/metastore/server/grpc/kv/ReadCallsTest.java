@@ -1,0 +1,167 @@
+package io.metastore.server.grpc.kv;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.AuthRoleAddRequest;
+import io.metastore.api.rpc.AuthUserAddRequest;
+import io.metastore.api.rpc.AuthUserGrantRoleRequest;
+import io.metastore.api.rpc.Compare;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.api.rpc.UserAddOptions;
+import io.metastore.server.auth.NoTokens;
+import io.metastore.server.config.SlowThresholds;
+import io.metastore.server.diagnostics.slowlog.RoughClock;
+import io.metastore.server.diagnostics.slowlog.SlowApplies;
+import io.metastore.server.diagnostics.slowlog.SlowCalls;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.grpc.interceptor.CallChecks;
+import io.metastore.server.grpc.interceptor.LeaderMonitor;
+import io.metastore.server.grpc.kv.UnaryCalls.Answer;
+import io.metastore.server.grpc.wire.EncodedResponse;
+import io.metastore.server.grpc.wire.Request;
+import io.metastore.server.grpc.wire.ResponseBudget;
+import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.metrics.CallMetrics;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.server.metrics.RequestMetrics;
+import io.metastore.server.replication.ReadGate;
+import io.metastore.storage.auth.AuthChange;
+import io.metastore.storage.auth.Caller;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Reads of the user root, which are done when the test says so. */
+@Timeout(20)
+class ReadCallsTest {
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
+    private final Deque<Runnable> readers = new ArrayDeque<>();
+    private final RoughClock clock = new RoughClock();
+    private final UnaryCalls calls = new UnaryCalls(
+            new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
+            new ResponseBudget(100_000),
+            new CallMetrics(new Metrics(), false),
+            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),
+            null);
+    private final ReadCalls reads = new ReadCalls(
+            state.store(),
+            new ReadGate(null),
+            task -> readers.add(task),
+            new ResponseHeaders(11, 22, () -> 1),
+            new Access(state.auth(), new NoTokens(), connection -> "root"),
+            new RequestMetrics(new Metrics()));
+
+    private static final class Call<Q extends MessageLite> extends ServerCall<Request<Q>, EncodedResponse> {
+        private final MethodDescriptor<Request<Q>, EncodedResponse> method;
+        private final List<Status> ends = new ArrayList<>();
+
+        Call(MethodDescriptor<Request<Q>, EncodedResponse> method) {
+            this.method = method;
+        }
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(EncodedResponse reply) {}
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            ends.add(status);
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<Request<Q>, EncodedResponse> getMethodDescriptor() {
+            return method;
+        }
+    }
+
+    private <Q extends MessageLite> Call<Q> ask(MethodDescriptor<Q, ?> method, BiConsumer<Q, Answer> read, Q request) {
+        MethodDescriptor<Request<Q>, EncodedResponse> replying = method.toBuilder(
+                        Request.marshaller(method.getType(), request), EncodedResponse.MARSHALLER)
+                .build();
+        Call<Q> call = new Call<>(replying);
+        var listener = calls.handler(replying, read).startCall(call, new Metadata());
+        listener.onMessage(new Request<>(request, null, request.getSerializedSize()));
+        listener.onHalfClose();
+        return call;
+    }
+
+    private void change(AuthChange change) {
+        long index = state.appliedIndex() + 1;
+        state.apply(new Command.Asked(Caller.MEMBER, new Command.ChangeAuth(change)), index, 1)
+                .orThrow();
+        state.commit(index, 1);
+    }
+
+    @AfterEach
+    void close() {
+        state.close();
+    }
+
+    /** What was read may be what its reader may no longer see. */
+    @Test
+    void aReadIsRefusedIfUsersOrRolesHaveChangedMeanwhile() {
+        change(new AuthChange.AddUser(AuthUserAddRequest.newBuilder()
+                .setName("root")
+                .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
+                .build()));
+        change(new AuthChange.GrantRole(AuthUserGrantRoleRequest.newBuilder()
+                .setUser("root")
+                .setRole("root")
+                .build()));
+        change(new AuthChange.Enable());
+        RangeRequest range = RangeRequest.newBuilder()
+                .setKey(copyFromUtf8("a"))
+                .setRangeEnd(copyFromUtf8("b"))
+                .setSerializable(true)
+                .build();
+        TxnRequest txn = TxnRequest.newBuilder()
+                .addCompare(Compare.newBuilder().setKey(copyFromUtf8("a")))
+                .build();
+        Call<RangeRequest> before = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        readers.remove().run();
+        Call<RangeRequest> ranged = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        Call<TxnRequest> compared = ask(KVGrpc.getTxnMethod(), reads::txn, txn);
+
+        change(new AuthChange.AddRole(
+                AuthRoleAddRequest.newBuilder().setName("r").build()));
+        readers.remove().run();
+        readers.remove().run();
+
+        assertThat(before.ends).containsExactly(Status.OK);
+        assertThat(ranged.ends).extracting(Status::getDescription).containsExactly(EtcdError.AUTH_OLD_REVISION.text());
+        assertThat(compared.ends)
+                .extracting(Status::getDescription)
+                .containsExactly(EtcdError.AUTH_OLD_REVISION.text());
+    }
+}

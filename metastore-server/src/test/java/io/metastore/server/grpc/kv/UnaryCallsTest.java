@@ -1,0 +1,143 @@
+package io.metastore.server.grpc.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.config.SlowThresholds;
+import io.metastore.server.diagnostics.slowlog.RoughClock;
+import io.metastore.server.diagnostics.slowlog.SlowApplies;
+import io.metastore.server.diagnostics.slowlog.SlowCalls;
+import io.metastore.server.grpc.interceptor.CallChecks;
+import io.metastore.server.grpc.interceptor.LeaderMonitor;
+import io.metastore.server.grpc.wire.EncodedResponse;
+import io.metastore.server.grpc.wire.Request;
+import io.metastore.server.grpc.wire.ResponseBudget;
+import io.metastore.server.metrics.CallMetrics;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.storage.mvcc.ResponseBody;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class UnaryCallsTest {
+    private static final Duration LONG = Duration.ofMinutes(1);
+    private static final MethodDescriptor<Request<RangeRequest>, EncodedResponse> RANGE =
+            KVGrpc.getRangeMethod().toBuilder(
+                            Request.marshaller(MethodType.UNARY, RangeRequest.getDefaultInstance()),
+                            EncodedResponse.MARSHALLER)
+                    .build();
+
+    private final RoughClock clock = new RoughClock();
+    private boolean leaderKnown = true;
+    private boolean learner;
+    private final UnaryCalls calls = new UnaryCalls(
+            new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
+            new ResponseBudget(100_000),
+            new CallMetrics(new Metrics(), false),
+            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),
+            null);
+
+    /** A call whose client reads nothing until its end is told. */
+    private static final class Call extends ServerCall<Request<RangeRequest>, EncodedResponse> {
+        private final List<Status> ends = new ArrayList<>();
+        private boolean findsMemoryFull;
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(EncodedResponse reply) {
+            if (findsMemoryFull) {
+                close(Status.CANCELLED, new Metadata()); // as gRPC does
+                throw new OutOfMemoryError("no room for a buffer of " + reply.size());
+            }
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            ends.add(status);
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<Request<RangeRequest>, EncodedResponse> getMethodDescriptor() {
+            return RANGE;
+        }
+    }
+
+    private ServerCall.Listener<Request<RangeRequest>> ask(Call call) {
+        return ask(call, new Metadata());
+    }
+
+    private ServerCall.Listener<Request<RangeRequest>> ask(Call call, Metadata headers) {
+        EncodedResponse reply = new EncodedResponse(new byte[60_000], ResponseBody.EMPTY);
+        var range = calls.handler(RANGE, (request, answer) -> answer.reply(reply));
+        var listener = range.startCall(call, headers);
+        listener.onMessage(new Request<>(RangeRequest.getDefaultInstance(), null, 0));
+        listener.onHalfClose();
+        return listener;
+    }
+
+    /** Thousands of gets whose client does not read are too much, too, though each is small. */
+    @Test
+    void whatManyAnswersHoldUntilTheyAreReadIsBounded() {
+        Call first = new Call();
+        Call second = new Call();
+        Call third = new Call();
+
+        var unread = ask(first);
+        var refused = ask(second);
+        unread.onComplete();
+        refused.onComplete();
+        var next = ask(third);
+
+        assertThat(first.ends).containsExactly(Status.OK);
+        assertThat(second.ends).extracting(Status::getDescription).containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
+        assertThat(third.ends).containsExactly(Status.OK);
+        next.onComplete();
+    }
+
+    /** The thread that answers may be one that the member cannot do without. */
+    @Test
+    void anAnswerThatFindsNoMemoryEndsItsCallAlone() {
+        Call call = new Call();
+        call.findsMemoryFull = true;
+
+        ask(call).onComplete();
+
+        assertThat(call.ends).containsExactly(Status.CANCELLED);
+    }
+
+    /** Clients take a write to another member for the one refusal, and not for the other. */
+    @Test
+    void aLearnerWithoutALeaderSaysThatItIsALearner() {
+        Metadata needsLeader = new Metadata();
+        needsLeader.put(CallChecks.HAS_LEADER, "true");
+        leaderKnown = false;
+        Call voter = new Call();
+        ask(voter, needsLeader).onComplete();
+        learner = true;
+        Call atLearner = new Call();
+        ask(atLearner, needsLeader).onComplete();
+
+        assertThat(voter.ends).extracting(Status::getDescription).containsExactly(EtcdError.NO_LEADER.text());
+        assertThat(atLearner.ends)
+                .extracting(Status::getDescription)
+                .containsExactly(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
+    }
+}

@@ -1,0 +1,39 @@
+package io.metastore.server.grpc.wire;
+
+import org.jetbrains.lincheck.datastructures.IntGen;
+import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
+import org.jetbrains.lincheck.datastructures.Operation;
+import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Test;
+
+/** No more is taken than there is, in whatever order the steps of two threads come. Public for Lincheck. */
+@Param(name = "bytes", gen = IntGen.class, conf = "1:3")
+public class ResponseBudgetInterleavingTest {
+    private final ResponseBudget budget = new ResponseBudget(5);
+
+    @Test
+    void callsOfTwoThreadsAnswerAsInSomeOrder() {
+        new ModelCheckingOptions()
+                .iterations(10)
+                .invocationsPerIteration(40)
+                .actorsBefore(2)
+                .actorsPerThread(3)
+                .actorsAfter(2)
+                .check(ResponseBudgetInterleavingTest.class);
+    }
+
+    @Operation
+    public boolean take(@Param(name = "bytes") int bytes) {
+        return budget.take(bytes);
+    }
+
+    @Operation
+    public void give(@Param(name = "bytes") int bytes) {
+        budget.give(bytes);
+    }
+
+    @Operation
+    public long held() {
+        return budget.held();
+    }
+}

@@ -1,0 +1,169 @@
+package io.metastore.server.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.metastore.api.EtcdError;
+import io.metastore.api.EtcdException;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.raft.InProcessNetwork;
+import io.metastore.raft.RaftConfig;
+import io.metastore.raft.RaftNode;
+import io.metastore.server.diagnostics.slowlog.RoughClock;
+import io.metastore.server.diagnostics.slowlog.SlowApplies;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.server.metrics.RequestMetrics;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.StateMachine;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** On one of two members, while the other is away. */
+@Timeout(60)
+@Tag("member")
+class ProposerTest {
+    private static final long SELF = 1;
+    private static final long AWAY = 2;
+    private static final int MIB = 1 << 20;
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    @TempDir
+    Path dir;
+
+    private final RequestMetrics metrics = new RequestMetrics(new Metrics());
+    private final OwnProposals own = new OwnProposals(SELF);
+
+    private RaftNode start(StateMachine state) throws Exception {
+        SlowApplies slow = new SlowApplies(Duration.ofSeconds(1), new RoughClock());
+        return RaftNode.start(
+                RaftConfig.of("two", SELF, List.of(SELF, AWAY), dir).withTransport(new InProcessNetwork()),
+                new Applier(state, state.quota(0), own, slow, metrics, Long.MAX_VALUE),
+                (what, cause) -> {});
+    }
+
+    /** Nobody leads, so no other member is called. */
+    private Proposer replicator(RaftNode raft) {
+        return new Proposer(
+                raft,
+                null,
+                own,
+                new TimeoutCause(raft, null, SELF, Duration.ofSeconds(1)),
+                SELF,
+                1,
+                2 * MIB,
+                LoopContext.shared(Runnable::run),
+                TIMEOUT,
+                metrics);
+    }
+
+    @Test
+    void requestsTimeOutHoweverLongThereIsNoLeader() throws Exception {
+        Command put = new Command.Put(PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("key"))
+                .setValue(ByteString.copyFrom(new byte[MIB]))
+                .build());
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
+                RaftNode raft = start(state);
+                Proposer replicator = replicator(raft)) {
+            for (int i = 0; i < 100; i++) {
+                CompletableFuture<Outcome> outcome = replicator.submit(put);
+                replicator.expire(System.nanoTime() + TIMEOUT.toNanos());
+                replicator.retryParked();
+
+                assertThatThrownBy(outcome::get)
+                        .cause()
+                        .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
+                                .isEqualTo(EtcdError.TIMEOUT));
+            }
+        }
+    }
+
+    /** The leader may long have done what these clients wait for, while this member is sent a snapshot, say. */
+    @Test
+    void aMemberThatIsBehindHasRoomForSomeRequestsOnly() throws Exception {
+        CommandProposal waiting = new CommandProposal(
+                ByteBuffer.allocate(64 * MIB),
+                0,
+                List.of(),
+                List.of(),
+                LoopContext.shared(Runnable::run),
+                0,
+                (proposal, why) -> {},
+                new LongAdder(),
+                metrics);
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
+                RaftNode raft = start(state);
+                Proposer replicator = replicator(raft)) {
+            own.add(waiting);
+            assertThatThrownBy(replicator.submit(new Command.RemoveMember(AWAY))::get)
+                    .cause()
+                    .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
+                            .isEqualTo(EtcdError.TOO_MANY_REQUESTS));
+
+            own.remove(waiting);
+            assertThat(replicator.submit(new Command.RemoveMember(AWAY))).isNotDone();
+        }
+    }
+
+    /** It would have to be proposed by another, or later. */
+    @Test
+    void whatOnlyTheLeaderOfATermMayProposeDoesNotWaitForOne() throws Exception {
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
+                RaftNode raft = start(state);
+                Proposer replicator = replicator(raft)) {
+            assertThat(replicator.submitAsLeader(new Command.NoOp(), 1)).isCompletedExceptionally();
+        }
+    }
+
+    /** A member whose raft has failed is there until its process ends. */
+    @Test
+    void requestsTimeOutWhereRaftIsOver() throws Exception {
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+            RaftNode raft = start(state);
+            try (Proposer replicator = replicator(raft)) {
+                raft.close();
+
+                CompletableFuture<Outcome> outcome = replicator.submit(new Command.RemoveMember(AWAY));
+                replicator.expire(System.nanoTime() + TIMEOUT.toNanos());
+
+                assertThatThrownBy(outcome::get)
+                        .cause()
+                        .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
+                                .isEqualTo(EtcdError.TIMEOUT));
+            }
+        }
+    }
+
+    /** Timers of the member end after raft, and what they throw would make a failure of its end. */
+    @Test
+    void whoSubmitsWhenAllIsOverIsToldSo() throws Exception {
+        try (MemoryEngine engine = new MemoryEngine();
+                StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+            RaftNode raft = start(state);
+            Proposer replicator = replicator(raft);
+            replicator.close();
+            raft.close();
+
+            CompletableFuture<Outcome> outcome = replicator.submit(new Command.RemoveMember(AWAY));
+            assertThatThrownBy(outcome::get).cause().isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(
+                            failure.error())
+                    .isEqualTo(EtcdError.STOPPED));
+        }
+    }
+}

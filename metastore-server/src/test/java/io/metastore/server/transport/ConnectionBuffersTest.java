@@ -1,0 +1,104 @@
+package io.metastore.server.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ConnectionBuffersTest {
+    private final EmbeddedChannel connection = new EmbeddedChannel();
+    private final ConnectionBuffers buffers = ConnectionBuffers.install(connection);
+
+    @AfterEach
+    void close() {
+        connection.close();
+    }
+
+    /** How large a buffer is that is asked for as gRPC does. */
+    private int sizeOf(int askedBytes) {
+        ByteBuf buffer = connection.alloc().buffer(askedBytes, askedBytes);
+        try {
+            return buffer.maxCapacity();
+        } finally {
+            buffer.release();
+        }
+    }
+
+    @Test
+    void oneBufferIsWidened() {
+        ConnectionBuffers.Room room = buffers.widenNext(10, 100);
+
+        assertThat(sizeOf(11)).isEqualTo(11);
+        assertThat(room.buffer()).isNull();
+        assertThat(sizeOf(10)).isEqualTo(100);
+        assertThat(room.buffer()).isNotNull();
+        assertThat(sizeOf(10)).isEqualTo(10);
+    }
+
+    @Test
+    void noneIsWidenedOnceNobodyWantsIt() {
+        buffers.widenNext(10, 100);
+        buffers.widenNone();
+
+        assertThat(sizeOf(10)).isEqualTo(10);
+    }
+
+    @Test
+    void anotherThreadGetsWhatItAsksFor() throws Exception {
+        buffers.widenNext(10, 100);
+        AtomicInteger others = new AtomicInteger();
+        Thread other = new Thread(() -> others.set(sizeOf(10)));
+        other.start();
+        other.join();
+
+        assertThat(others).hasValue(10);
+        assertThat(sizeOf(10)).isEqualTo(100);
+    }
+
+    @Test
+    void whatSurroundsMessagesIsOnTheHeapAndGrows() {
+        byte[] text = new byte[1000];
+        for (ByteBuf small :
+                List.of(connection.alloc().buffer(), connection.alloc().buffer(9))) {
+            assertThat(small.hasArray()).isTrue();
+            assertThat(small.writeBytes(text).readableBytes()).isEqualTo(text.length);
+            small.release();
+        }
+    }
+
+    @Test
+    void onlyShortMessagesAreOnTheHeap() {
+        int copied = WriteCoalescingHandler.MAX_COPIED_BYTES;
+        ByteBuf shortOne = connection.alloc().buffer(copied, copied);
+        ByteBuf longOne = connection.alloc().buffer(copied + 1, copied + 1);
+
+        assertThat(shortOne.hasArray()).isTrue();
+        assertThat(longOne.isDirect()).isTrue();
+        shortOne.release();
+        longOne.release();
+    }
+
+    /** Else clients that do not read could fill the heap with them, which ends the member. */
+    @Test
+    void mostMessagesThatWaitAreOutsideOfTheHeap() {
+        int size = WriteCoalescingHandler.MAX_COPIED_BYTES;
+        int few = ConnectionBuffers.MAX_SHORT_BYTES / size;
+        List<ByteBuf> waiting = new ArrayList<>();
+        for (int i = 0; i < 2 * few; i++) {
+            waiting.add(connection.alloc().buffer(size, size));
+        }
+
+        assertThat(waiting.subList(0, few)).allMatch(ByteBuf::hasArray);
+        assertThat(waiting.subList(few, 2 * few)).allMatch(ByteBuf::isDirect);
+
+        waiting.forEach(ByteBuf::release);
+        ByteBuf next = connection.alloc().buffer(size, size);
+        assertThat(next.hasArray()).isTrue();
+        next.release();
+    }
+}

@@ -1,0 +1,237 @@
+package io.metastore.server.transport;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.AbstractByteBufAllocator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledHeapByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class WriteCoalescingHandlerTest {
+    /** What was passed on; it has left when the test says so. */
+    private final List<ByteBuf> passed = new ArrayList<>();
+
+    private final List<ChannelPromise> outcomes = new ArrayList<>();
+    private int flushes;
+
+    private final EmbeddedChannel connection = new EmbeddedChannel(new Socket(), new WriteCoalescingHandler());
+
+    private final class Socket extends ChannelOutboundHandlerAdapter {
+        @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            passed.add((ByteBuf) message);
+            outcomes.add(promise);
+        }
+
+        @Override
+        public void flush(ChannelHandlerContext context) {
+            flushes++;
+            context.flush();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        connection.close();
+        passed.forEach(ByteBuf::release);
+    }
+
+    /** There is no memory outside the heap. */
+    private static final class Full extends AbstractByteBufAllocator {
+        @Override
+        protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
+            return new UnpooledHeapByteBuf(this, initialCapacity, maxCapacity);
+        }
+
+        @Override
+        protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
+            throw new OutOfMemoryError("no room for a buffer");
+        }
+
+        @Override
+        public boolean isDirectBufferPooled() {
+            return true;
+        }
+    }
+
+    /** On the heap. */
+    private static ByteBuf bytes(String text) {
+        return Unpooled.copiedBuffer(text, US_ASCII);
+    }
+
+    private static ByteBuf outsideOfTheHeap(int bytes) {
+        return Unpooled.directBuffer(bytes).writeZero(bytes);
+    }
+
+    private List<String> texts() {
+        return passed.stream().map(buffer -> buffer.toString(US_ASCII)).toList();
+    }
+
+    @Test
+    void smallBuffersLeaveInOne() {
+        List<ByteBuf> small = List.of(bytes("head "), bytes("message "), Unpooled.EMPTY_BUFFER, bytes("trailers"));
+        small.forEach(connection::write);
+        assertThat(passed).isEmpty();
+
+        connection.flush();
+
+        assertThat(texts()).containsExactly("head message trailers");
+        assertThat(small.get(1).refCnt()).isZero();
+    }
+
+    @Test
+    void largeOnesStayAsTheyAreAndWhereTheyAre() {
+        ByteBuf large = outsideOfTheHeap(WriteCoalescingHandler.MAX_COPIED_BYTES + 1);
+        for (ByteBuf next : List.of(bytes("a"), bytes("b"), large, bytes("c"), bytes("d"))) {
+            connection.write(next);
+        }
+
+        connection.flush();
+
+        assertThat(passed).hasSize(3);
+        assertThat(texts().get(0)).isEqualTo("ab");
+        assertThat(passed.get(1)).isSameAs(large);
+        assertThat(texts().get(2)).isEqualTo("cd");
+    }
+
+    @Test
+    void oneAloneIsNotCopied() {
+        ByteBuf alone = outsideOfTheHeap(17);
+        connection.write(alone);
+
+        connection.flush();
+
+        assertThat(passed).hasSize(1);
+        assertThat(passed.get(0)).isSameAs(alone);
+    }
+
+    /** It may find no memory for that, and what follows would leave all the same. */
+    @Test
+    void nothingIsLeftToTheSocketToCopy() {
+        ByteBuf large = Unpooled.wrappedBuffer(new byte[WriteCoalescingHandler.MAX_JOINED_BYTES + 1]);
+        connection.write(bytes("ping"));
+        connection.write(large);
+
+        connection.flush();
+
+        assertThat(passed).hasSize(2).allMatch(ByteBuf::isDirect);
+        assertThat(texts().get(0)).isEqualTo("ping");
+        assertThat(passed.get(1).readableBytes()).isEqualTo(WriteCoalescingHandler.MAX_JOINED_BYTES + 1);
+        assertThat(large.refCnt()).isZero();
+    }
+
+    @Test
+    void whatIsTooMuchForOneLeavesInSeveral() {
+        StringBuilder written = new StringBuilder();
+        for (int i = 0; i < 100; i++) {
+            String text = "%1000d".formatted(i);
+            written.append(text);
+            connection.write(bytes(text));
+        }
+
+        connection.flush();
+
+        assertThat(String.join("", texts())).isEqualTo(written.toString());
+        assertThat(passed)
+                .hasSize(7)
+                .allMatch(buffer -> buffer.readableBytes() <= WriteCoalescingHandler.MAX_JOINED_BYTES);
+    }
+
+    @Test
+    void nothingIsFlushedUnlessSomethingWasWritten() {
+        connection.flush();
+        assertThat(flushes).isZero();
+
+        for (int bytes : new int[] {1, WriteCoalescingHandler.MAX_COPIED_BYTES + 1}) {
+            connection.write(outsideOfTheHeap(bytes));
+            connection.flush();
+            connection.flush();
+        }
+
+        assertThat(flushes).isEqualTo(2);
+    }
+
+    /** Else gRPC would take a client that does not read for one that does, and close connections before all has left. */
+    @Test
+    void whoWroteIsToldWhenItHasLeft() {
+        ChannelFuture first = connection.write(bytes("a"));
+        ChannelFuture second = connection.write(bytes("b"));
+        connection.flush();
+        assertThat(first.isDone()).isFalse();
+
+        outcomes.get(0).setSuccess();
+
+        assertThat(first.isSuccess()).isTrue();
+        assertThat(second.isSuccess()).isTrue();
+    }
+
+    @Test
+    void whoWroteIsToldWhenItCannotLeave() {
+        ChannelFuture first = connection.write(bytes("a"));
+        ChannelFuture second = connection.write(bytes("b"));
+        connection.flush();
+        IOException gone = new IOException("connection reset");
+
+        outcomes.get(0).setFailure(gone);
+
+        assertThat(first.cause()).isSameAs(gone);
+        assertThat(second.cause()).isSameAs(gone);
+    }
+
+    @Test
+    void nothingIsLeftBehindByAConnectionThatEnds() {
+        EmbeddedChannel ending = new EmbeddedChannel(new WriteCoalescingHandler());
+        List<ByteBuf> small = List.of(bytes("a"), bytes("b"));
+        List<ChannelFuture> writes = small.stream().map(ending::write).toList();
+
+        ending.close();
+
+        assertThat(writes).allMatch(write -> write.cause() instanceof ClosedChannelException);
+        assertThat(small).allMatch(buffer -> buffer.refCnt() == 0);
+    }
+
+    /** A client would take it for the head of a frame. */
+    @Test
+    void nothingFollowsWhatFoundNoMemory() {
+        EmbeddedChannel full = new EmbeddedChannel(new WriteCoalescingHandler());
+        full.config().setAllocator(new Full());
+        List<ByteBuf> frame = List.of(bytes("head"), outsideOfTheHeap(WriteCoalescingHandler.MAX_COPIED_BYTES + 1));
+        List<ChannelFuture> writes = frame.stream().map(full::write).toList();
+
+        full.flush();
+
+        assertThat(full.outboundMessages()).isEmpty();
+        assertThat(full.isOpen()).isFalse();
+        assertThat(writes.get(0).cause()).isInstanceOf(OutOfMemoryError.class);
+        assertThat(writes.get(1).cause()).isInstanceOf(ClosedChannelException.class);
+        assertThat(frame).allMatch(buffer -> buffer.refCnt() == 0);
+    }
+
+    @Test
+    void nothingFollowsWhatCannotBeRead() {
+        EmbeddedChannel broken = new EmbeddedChannel(new WriteCoalescingHandler());
+        ByteBuf gone = bytes("gone");
+        ByteBuf other = bytes("other");
+        List<ChannelFuture> writes = List.of(broken.write(other), broken.write(gone));
+        gone.release();
+
+        broken.flush();
+
+        assertThat(broken.outboundMessages()).isEmpty();
+        assertThat(broken.isOpen()).isFalse();
+        assertThat(writes).allMatch(write -> write.cause() instanceof RuntimeException);
+        assertThat(other.refCnt()).isZero();
+    }
+}

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,6 +67,30 @@ public final class RocksEngine implements KvEngine {
         try {
             RocksDatabase open = database;
             return open.db.get(open.family(bucket), open.reads, key);
+        } catch (RocksDBException failure) {
+            throw unread(failure);
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public List<byte @Nullable []> getAll(Bucket bucket, List<byte[]> keys) {
+        if (keys.size() < 2) {
+            return KvEngine.super.getAll(bucket, keys);
+        }
+        guard.enter();
+        try {
+            RocksDatabase open = database;
+            List<byte @Nullable []> values =
+                    open.db.multiGetAsList(open.reads, Collections.nCopies(keys.size(), open.family(bucket)), keys);
+            for (int i = 0; i < keys.size(); i++) {
+                if (values.get(i) == null) {
+                    // The Java binding of MultiGet also returns null for a failed read. Get throws the error.
+                    values.set(i, get(bucket, keys.get(i)));
+                }
+            }
+            return values;
         } catch (RocksDBException failure) {
             throw unread(failure);
         } finally {

@@ -13,6 +13,9 @@ import java.util.Locale;
 public final class BodyBuilder {
     private static final int WIRE_VARINT = 0;
     private static final int WIRE_BYTES = 2;
+    // Each part costs a call into the transport, so a long body copies short fields together.
+    private static final int MANY_PARTS = 16;
+    private static final int MAX_COPIED_BYTES = 256;
 
     private byte[][] parts;
     private int[] offsets;
@@ -120,17 +123,25 @@ public final class BodyBuilder {
     }
 
     private void number(long value) {
-        if (small.length - smallEnd < 10) {
-            endSmall();
-            small = new byte[Math.min(8192, 2 * small.length)];
-            smallStart = 0;
-            smallEnd = 0;
-        }
+        reserve(Varints.MAX_BYTES);
         smallEnd = Varints.put(small, smallEnd, value);
     }
 
+    private void reserve(int length) {
+        if (small.length - smallEnd < length) {
+            endSmall();
+            small = new byte[Math.min(8192, 2 * Math.max(length, small.length))];
+            smallStart = 0;
+            smallEnd = 0;
+        }
+    }
+
     private void append(byte[] bytes, int offset, int length) {
-        if (length > 0) {
+        if (length <= MAX_COPIED_BYTES && count >= MANY_PARTS) {
+            reserve(length);
+            System.arraycopy(bytes, offset, small, smallEnd, length);
+            smallEnd += length;
+        } else if (length > 0) {
             endSmall();
             part(bytes, offset, length);
         }

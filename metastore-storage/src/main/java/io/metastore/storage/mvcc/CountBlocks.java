@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition of the key space into blocks, each with the number of live keys in it; sums over any run of whole blocks are
- * cheap. Blocks lie in chunks of some hundred, so that a sum adds up chunks. Guarded by the lock of {@link KeyCounts}.
+ * Partitions the key space into blocks and keeps the number of live keys in each. Blocks are grouped into chunks of a
+ * few hundred, so sums and searches pass whole chunks in one step. Guarded by the lock of {@link KeyCounts}.
  */
 final class CountBlocks {
     private static final int MAX_CHUNK = 512;
@@ -17,7 +17,7 @@ final class CountBlocks {
         long count;
         /** The revision that the stored count is of; later changes are not in it. */
         long storedAt;
-        /** None of its keys was created or deleted after this revision, as far as is known; only merging asks. */
+        /** No key of the block was created or deleted after this revision. */
         long changedAt;
 
         Block(Key start, long count, long storedAt) {
@@ -31,11 +31,13 @@ final class CountBlocks {
     private static final class Chunk {
         final List<Block> blocks;
         long sum;
+        long changedAt;
 
         Chunk(List<Block> blocks) {
             this.blocks = blocks;
             for (Block block : blocks) {
                 sum += block.count;
+                changedAt = Math.max(changedAt, block.changedAt);
             }
         }
 
@@ -73,19 +75,67 @@ final class CountBlocks {
     }
 
     /** Adds to the block that holds the key, and returns it. */
-    Block add(Key key, long delta) {
+    Block add(Key key, long delta, long revision) {
         Chunk chunk = chunks.get(chunkOf(key));
         Block block = chunk.blocks.get(blockIn(chunk, key));
+        block.changedAt = Math.max(block.changedAt, revision);
+        chunk.changedAt = Math.max(chunk.changedAt, revision);
         block.count += delta;
         chunk.sum += delta;
         total += delta;
         return block;
     }
 
-    void add(Block block, long delta) {
-        block.count += delta;
-        chunks.get(chunkOf(block.start)).sum += delta;
-        total += delta;
+    /** Trims from one end of a non-empty range the blocks that have had no live key since {@code revision}. */
+    KeyRange skipEmpty(KeyRange range, boolean reverse, long revision) {
+        Key origin = reverse ? range.end() : range.start();
+        int step = reverse ? -1 : 1;
+        int first = origin == null ? chunks.size() - 1 : chunkOf(origin);
+        for (int c = first; c >= 0 && c < chunks.size(); c += step) {
+            Chunk chunk = chunks.get(c);
+            if (chunk.sum == 0 && chunk.changedAt <= revision) {
+                continue;
+            }
+            int edge = reverse ? chunk.blocks.size() - 1 : 0;
+            for (int b = c == first && origin != null ? blockIn(chunk, origin) : edge;
+                    b >= 0 && b < chunk.blocks.size();
+                    b += step) {
+                Block block = chunk.blocks.get(b);
+                if (block.count == 0 && block.changedAt <= revision) {
+                    continue;
+                }
+                if (!reverse) {
+                    return range.intersect(new KeyRange(block.start, null));
+                }
+                if (range.endsAfter(block.start)) {
+                    return range.intersect(new KeyRange(range.start(), endOf(block)));
+                }
+            }
+        }
+        return new KeyRange(range.start(), range.start());
+    }
+
+    /** The blocks of a block-aligned range with a creation or deletion after {@code revision}, up to {@code limit}. */
+    List<Block> changedAfter(long revision, KeyRange range, int limit) {
+        List<Block> changed = new ArrayList<>();
+        for (int c = chunkOf(range.start());
+                c < chunks.size() && range.endsAfter(chunks.get(c).start());
+                c++) {
+            Chunk chunk = chunks.get(c);
+            if (chunk.changedAt <= revision) {
+                continue;
+            }
+            for (int b = blockIn(chunk, range.start()); b < chunk.blocks.size(); b++) {
+                Block block = chunk.blocks.get(b);
+                if (changed.size() == limit || !range.endsAfter(block.start)) {
+                    return changed;
+                }
+                if (block.changedAt > revision) {
+                    changed.add(block);
+                }
+            }
+        }
+        return changed;
     }
 
     /** Start of the block after this one, null if it is the last. */
@@ -125,6 +175,7 @@ final class CountBlocks {
         Chunk chunk = chunks.get(c);
         chunk.blocks.add(blockIn(chunk, block.start) + 1, block);
         chunk.sum += block.count;
+        chunk.changedAt = Math.max(chunk.changedAt, block.changedAt);
         total += block.count;
         size++;
         if (chunk.blocks.size() > MAX_CHUNK) {

@@ -37,7 +37,7 @@ final class CurrentKeys {
 
     /** By one thread; the version is in history when the batch is written. */
     void put(EngineBatch batch, Head head) {
-        boolean isWhole = head.keyValueLength() <= maxWholeBytes || head.isTombstone();
+        boolean isWhole = storesValueOf(head);
         int length = isWhole ? head.record().encodeHeader(scratch) : HeadRecord.encodeNumbers(head, scratch);
         batch.put(Bucket.KV, head.key().bytes(), scratch, length, isWhole ? head.keyValue() : NOTHING);
     }
@@ -75,13 +75,20 @@ final class CurrentKeys {
     Head newestForWriter(Key key) {
         Key last = lookedFor;
         if (last == null || !last.equals(key)) {
-            found = findForWriter(key);
+            found = newestMetadata(key);
             lookedFor = key;
         }
         return found;
     }
 
-    private @Nullable Head findForWriter(Key key) {
+    /** Whether {@code kv} holds the whole KeyValue of such a version, and not only its metadata. */
+    boolean storesValueOf(Head head) {
+        return head.keyValueLength() <= maxWholeBytes || head.isTombstone();
+    }
+
+    /** Like {@link #newest}, but never reads a large value. */
+    @Nullable
+    Head newestMetadata(Key key) {
         Head cached = cache.numbers(key);
         if (cached != null) {
             return cached;

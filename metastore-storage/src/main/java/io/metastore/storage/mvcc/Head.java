@@ -18,11 +18,10 @@ public final class Head {
     private final long createRevision;
     private final long version;
     private final long lease;
-    /** Where the value's bytes begin in the KeyValue, and where the fields before the value end; 0 without the bytes. */
+    /** Offset of the value in the KeyValue; 0 without the bytes. */
     private final int valueAt;
 
     private final int valueLength;
-    private final int metaLength;
     private final byte @Nullable [] buffer;
     private final int offset;
     private final @Nullable History history;
@@ -35,7 +34,6 @@ public final class Head {
             long lease,
             int valueAt,
             int valueLength,
-            int metaLength,
             byte @Nullable [] buffer,
             int offset,
             @Nullable History history) {
@@ -46,7 +44,6 @@ public final class Head {
         this.lease = lease;
         this.valueAt = valueAt;
         this.valueLength = valueLength;
-        this.metaLength = metaLength;
         this.buffer = buffer;
         this.offset = offset;
         this.history = history;
@@ -54,7 +51,7 @@ public final class Head {
 
     /** A version of which the numbers are known, and where to read the rest. */
     static Head ofNumbers(Key key, RecordHeader record, long createRevision, long version, long lease, History source) {
-        return new Head(key, record, createRevision, version, lease, 0, 0, 0, null, 0, source);
+        return new Head(key, record, createRevision, version, lease, 0, 0, null, 0, source);
     }
 
     /** Reads the KeyValue that lies in {@code buffer} from {@code offset} on, as many bytes as the record says. */
@@ -65,7 +62,6 @@ public final class Head {
         long lease = 0;
         int valueAt = 0;
         int valueLength = 0;
-        int metaLength = record.keyValueBytes();
         int at = offset;
         while (at < end) {
             byte tag = buffer[at];
@@ -77,15 +73,11 @@ public final class Head {
                 case KeyValues.MOD_REVISION -> {}
                 case KeyValues.VERSION -> version = number;
                 case KeyValues.VALUE -> {
-                    metaLength = at - offset;
                     valueAt = next - offset;
                     valueLength = (int) number;
                     next += valueLength;
                 }
-                case KeyValues.LEASE -> {
-                    metaLength = Math.min(metaLength, at - offset);
-                    lease = number;
-                }
+                case KeyValues.LEASE -> lease = number;
                 default ->
                     throw new IllegalStateException(
                             String.format(Locale.ROOT, "damaged record %s: tag %d", record.revision(), tag));
@@ -95,8 +87,7 @@ public final class Head {
         if (at != end) {
             throw new IllegalStateException("damaged record " + record.revision());
         }
-        return new Head(
-                key, record, createRevision, version, lease, valueAt, valueLength, metaLength, buffer, offset, null);
+        return new Head(key, record, createRevision, version, lease, valueAt, valueLength, buffer, offset, null);
     }
 
     public Key key() {
@@ -186,7 +177,12 @@ public final class Head {
 
     /** This version without its bytes, which {@code source} will be asked for. */
     Head slim(History source) {
-        return ofNumbers(key(), record, createRevision, version, lease, source);
+        return buffer == null ? this : ofNumbers(key(), record, createRevision, version, lease, source);
+    }
+
+    /** This version with its bytes, given its stored history record. */
+    Head withRecord(byte[] stored) {
+        return parse(key, record, stored, stored.length - keyValueLength());
     }
 
     /** Array in which the marshaled KeyValue lies from {@link #offset} on, {@link #keyValueLength} bytes. */
@@ -206,28 +202,9 @@ public final class Head {
         return record.keyValueBytes();
     }
 
-    /** Bytes of the fields before the value and the lease, at the start of the KeyValue; of a version with its bytes. */
-    int metaLength() {
-        return metaLength;
-    }
-
-    /** The marshaled KeyValue up to the value and the lease, for which no bytes have to be read that are not here. */
-    byte[] keyAndNumbers() {
-        return buffer == null
-                ? KeyValues.encode(key(), createRevision, modRevision(), version, ByteString.EMPTY, 0)
-                : Arrays.copyOfRange(buffer, offset, offset + metaLength);
-    }
-
-    /** The marshaled KeyValue as it would be with an empty value; the lease stays. */
-    byte[] keyValueWithoutValue() {
-        byte[] bytes = buffer();
-        byte[] target = Arrays.copyOf(Arrays.copyOfRange(bytes, offset, offset + metaLength), metaLength + 11);
-        int end = metaLength;
-        if (lease != 0) {
-            target[end] = KeyValues.LEASE;
-            end = Varints.put(target, end + 1, lease);
-        }
-        return Arrays.copyOf(target, end);
+    /** The marshaled KeyValue with an empty value. Needs only the metadata. */
+    byte[] keyValueWithoutValue(boolean withLease) {
+        return KeyValues.encode(key(), createRevision, modRevision(), version, ByteString.EMPTY, withLease ? lease : 0);
     }
 
     @Override

@@ -1,30 +1,81 @@
 package io.metastore.storage.mvcc;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The live versions of keys at one revision, however it finds them. */
+/** The live versions of keys at one revision. Versions may come without their values; {@link #fill} loads those. */
 interface HeadSource {
-
-    /** The version alive, null if none is; its bytes may be missing. */
+    /** The live version of a key, or null. */
     @Nullable
     Head head(Key key);
 
-    /** All that are alive in the range, in key order or against it. */
+    /** Like {@link #head}, with the value loaded. */
+    default @Nullable Head headWithValue(Key key) {
+        Head head = head(key);
+        if (head == null || head.isFull()) {
+            return head;
+        }
+        List<Head> one = Arrays.asList(head);
+        fill(one);
+        return one.get(0);
+    }
+
+    /** The live versions in a range, in ascending or descending key order. */
     Heads heads(KeyRange range, boolean reverse);
 
-    /** How many are alive in the range. */
     long count(KeyRange range);
 
-    /** A version it has found, without the bytes where they can be read again. */
+    /** Drops the value of a version if it can be loaded again. */
     Head slim(Head head);
 
-    /** A walk over live versions. */
-    interface Heads extends AutoCloseable {
-        /** The next one, null at the end; its bytes may be missing. */
+    /** Replaces each version in the list by the same version with its value. */
+    void fill(List<Head> heads);
+
+    /** Loads values ahead of the iteration. Batches double in size, so stopping early wastes at most half the reads. */
+    default Heads withValues(Heads heads) {
+        return new Heads() {
+            private final List<Head> batch = new ArrayList<>();
+            private int position;
+
+            @Override
+            public @Nullable Head next() {
+                if (position == batch.size()) {
+                    int keys = Math.min(2 * position + 1, ValueLoader.BATCH_KEYS);
+                    batch.clear();
+                    position = 0;
+                    long bytes = 0;
+                    while (batch.size() < keys && bytes < ValueLoader.BATCH_BYTES) {
+                        Head head = heads.next();
+                        if (head == null) {
+                            break;
+                        }
+                        batch.add(head);
+                        bytes += head.keyValueLength();
+                    }
+                    fill(batch);
+                }
+                return batch.isEmpty() ? null : batch.get(position++);
+            }
+        };
+    }
+
+    /** An iterator over versions. */
+    interface Heads {
+        /** The next version; null at and after the end. */
         @Nullable
         Head next();
 
-        @Override
-        void close();
+        /** Stops at the first version that fails the test. */
+        default boolean allMatch(Predicate<Head> test) {
+            for (Head head = next(); head != null; head = next()) {
+                if (!test.test(head)) {
+                    return false;
+                }
+            }
+            return true;
+        }
     }
 }

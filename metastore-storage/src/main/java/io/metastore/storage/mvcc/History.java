@@ -7,16 +7,13 @@ import io.metastore.storage.engine.KvEngine;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
-import java.util.function.Supplier;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The {@code rev} family: every change in revision order. Records are never changed, only erased by compaction. */
 final class History {
     private static final int KEY_BYTES = 2 * Long.BYTES;
-    /** Versions of a key that are followed back before it is looked for from the other end. */
-    private static final int MANY_STEPS = 32;
-    /** To look up a record takes some times longer than to walk over one. */
-    private static final int RECORDS_PER_STEP = 4;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
@@ -52,63 +49,6 @@ final class History {
         }
     }
 
-    /**
-     * The version of the key alive at {@code revision}, found by going back from {@code newest}. A record that is missing
-     * is erased, which it cannot be as long as the compact mark has not passed {@code revision}: the caller checks that
-     * afterwards.
-     */
-    @Nullable
-    Head aliveAt(Head newest, long revision) {
-        if (newest.modRevision() <= revision) {
-            return newest.isTombstone() ? null : newest;
-        }
-        RecordHeader next = firstAfter(revision, newest.record(), newest::key);
-        return next == null || isBirth(next) ? null : read(newest.key(), next.supersededMain(), next.supersededSub());
-    }
-
-    /**
-     * As {@link #aliveAt}, for those who only want to know whether there is one.
-     *
-     * @param key of {@code newest}; asked for only if there are many versions since
-     */
-    boolean isAliveAt(RecordHeader newest, Supplier<Key> key, long revision) {
-        if (newest.main() <= revision) {
-            return !newest.tombstone();
-        }
-        RecordHeader next = firstAfter(revision, newest, key);
-        return next != null && !isBirth(next);
-    }
-
-    /** Whether there was no live version before a change. */
-    private static boolean isBirth(RecordHeader change) {
-        return !change.supersedes() || change.kind() == RecordHeader.Kind.CREATION;
-    }
-
-    /**
-     * The first change of a key after a revision, found by going back from a later one; null if what lies between is erased. Where
-     * there are many, because the key is changed all the time, the first is not far from the revision: so it is looked for from
-     * there too, by turns, each time twice as far.
-     */
-    private @Nullable RecordHeader firstAfter(long revision, RecordHeader later, Supplier<Key> key) {
-        RecordHeader change = later;
-        KeySearch search = null;
-        for (int steps = 1; change.supersededMain() > revision; steps++) {
-            if (steps >= MANY_STEPS && Integer.bitCount(steps) == 1) {
-                search = search == null ? new KeySearch(this, key.get(), revision + 1) : search;
-                RecordHeader first = search.next(RECORDS_PER_STEP * steps);
-                if (first != null) {
-                    return first;
-                }
-            }
-            byte[] stored = engine.get(Bucket.REV, key(change.supersededMain(), change.supersededSub()));
-            if (stored == null) {
-                return null;
-            }
-            change = RecordHeader.decode(stored, stored.length);
-        }
-        return change;
-    }
-
     /** The same version with its bytes. */
     Head fill(Head slim) {
         return decode(slim.key(), stored(slim));
@@ -119,7 +59,7 @@ final class History {
         byte[] stored =
                 engine.get(Bucket.REV, key(slim.record().main(), slim.record().sub()));
         if (stored == null) {
-            throw new HistoryGoneException(slim);
+            throw new HistoryGoneException(slim.record().revision());
         }
         return stored;
     }
@@ -130,11 +70,19 @@ final class History {
         return new HistoryCursor(engine.cursor(Bucket.REV, key(fromMain, fromSub), to));
     }
 
-    /** A record by its revision, null if it is erased. */
+    /** A version of {@code key} by its revision; null if compaction or a snapshot restore has removed it. */
     @Nullable
     Head read(Key key, long main, long sub) {
         byte[] stored = engine.get(Bucket.REV, key(main, sub));
-        return stored == null ? null : decode(key, stored);
+        Head head = stored == null ? null : decode(key, stored);
+        return head != null && KeyValues.isOf(key, head.buffer(), head.offset()) ? head : null;
+    }
+
+    /** The stored records at the given revisions, with null for each erased one. */
+    List<byte @Nullable []> readAll(List<Revision> revisions) {
+        List<byte[]> keys = new ArrayList<>(revisions.size());
+        revisions.forEach(revision -> keys.add(key(revision.main(), revision.sub())));
+        return engine.getAll(Bucket.REV, keys);
     }
 
     private static Head decode(Key key, byte[] stored) {

@@ -6,7 +6,7 @@ import java.util.Locale;
 final class HistoryGoneException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    HistoryGoneException(Head head) {
-        super(String.format(Locale.ROOT, "the record of %s is erased", head), null, false, false);
+    HistoryGoneException(Revision revision) {
+        super(String.format(Locale.ROOT, "the record of %s is erased", revision), null, false, false);
     }
 }

@@ -41,6 +41,8 @@ final class KeyCounts {
 
     private static final int ROUND_STEP = 32;
     private static final int COPY_ATTEMPTS = 5;
+    /** With more changed blocks a count scans its whole range. Bounds the time under the lock. */
+    private static final int MAX_RECOUNTED_BLOCKS = 4096;
 
     private final KvEngine engine;
     private final CurrentKeys keys;
@@ -81,8 +83,7 @@ final class KeyCounts {
                 if (record.liveDelta() != 0) {
                     Block block = blocks.blockOf(cursor.change().key());
                     if (record.main() > block.storedAt) {
-                        blocks.add(block, record.liveDelta());
-                        noteChange(block, record.main());
+                        noteChange(blocks.add(block.start, record.liveDelta(), record.main()));
                     }
                 }
             }
@@ -90,36 +91,67 @@ final class KeyCounts {
     }
 
     /**
-     * Keys of the range alive at {@code revision}, which must be published and readable.
+     * Counts the keys of the range that are live at {@code revision}, which must be published and not compacted.
      *
-     * @param scan counts the keys of a range alive at that revision by looking at them
+     * @param scan counts the keys of a range at that revision one by one
      */
     long count(KeyRange range, long revision, ToLongFunction<KeyRange> scan) {
         if (range.isEmpty()) {
             return 0;
         }
-        Key end = range.end();
-        Key from;
-        Key to;
-        long inner;
+        List<KeyRange> toScan = new ArrayList<>();
+        long count = 0;
         long stamp = lock.readLock();
         try {
-            from = blocks.startAtOrAfter(range.start());
-            to = end == null ? null : blocks.blockOf(end).start;
-            if (from == null || (to != null && from.compareTo(to) >= 0) || revision < recent.floor()) {
-                inner = -1;
+            Key end = range.end();
+            Key from = blocks.startAtOrAfter(range.start());
+            Key to = end == null ? null : blocks.blockOf(end).start;
+            if (from == null || (to != null && from.compareTo(to) >= 0)) {
+                toScan.add(range);
             } else {
-                inner = blocks.sum(from, to) - recent.sumAfter(revision, new KeyRange(from, to));
+                toScan.add(new KeyRange(range.start(), from));
+                count = countBlocks(new KeyRange(from, to), revision, toScan);
+                if (to != null) {
+                    toScan.add(new KeyRange(to, end));
+                }
             }
         } finally {
             lock.unlockRead(stamp);
         }
-        if (inner < 0 || from == null) {
-            return scan.applyAsLong(range);
+        for (KeyRange part : toScan) {
+            count += part.isEmpty() ? 0 : scan.applyAsLong(part);
         }
-        long left = from.equals(range.start()) ? 0 : scan.applyAsLong(new KeyRange(range.start(), from));
-        long right = end == null || to == null || to.equals(end) ? 0 : scan.applyAsLong(new KeyRange(to, end));
-        return left + inner + right;
+        return count;
+    }
+
+    /** Undoes the deltas after the revision or leaves the changed blocks to a scan, whichever is less work. */
+    private long countBlocks(KeyRange aligned, long revision, List<KeyRange> toScan) {
+        long count = blocks.sum(aligned.start(), aligned.end());
+        boolean canUndo = revision >= recent.floor();
+        int limit = canUndo ? recent.countAfter(revision) / FULL_BLOCK : MAX_RECOUNTED_BLOCKS;
+        List<Block> changed = limit == 0 ? List.of() : blocks.changedAfter(revision, aligned, limit);
+        if (changed.size() < limit) {
+            for (Block block : changed) {
+                count -= block.count;
+                toScan.add(new KeyRange(block.start, blocks.endOf(block)));
+            }
+            return count;
+        }
+        if (canUndo) {
+            return count - recent.sumAfter(revision, aligned);
+        }
+        toScan.add(aligned);
+        return 0;
+    }
+
+    /** See {@link CountBlocks#skipEmpty}. The revision must be published. */
+    KeyRange skipEmpty(KeyRange range, boolean reverse, long revision) {
+        long stamp = lock.readLock();
+        try {
+            return blocks.skipEmpty(range, reverse, revision);
+        } finally {
+            lock.unlockRead(stamp);
+        }
     }
 
     /**
@@ -257,7 +289,7 @@ final class KeyCounts {
             removed.clear();
             return;
         }
-        storeReshaped(batch, published);
+        storeReshaped(batch);
         if (!roundOpen) {
             if (recordsSinceRound < ROUND_RECORDS) {
                 return;
@@ -265,7 +297,7 @@ final class KeyCounts {
             openRound(published);
         }
         for (int i = 0; i < ROUND_STEP && !round.isEmpty(); i++) {
-            store(batch, round.remove(), published);
+            store(batch, round.remove());
         }
         if (round.isEmpty()) {
             Meta.COUNTED.put(batch, roundRevision);
@@ -290,10 +322,10 @@ final class KeyCounts {
         if (storingStopped) {
             throw new EngineException("counts of keys were lost, and history is needed to make them anew");
         }
-        storeReshaped(batch, published);
-        round.forEach(block -> store(batch, block, published));
+        storeReshaped(batch);
+        round.forEach(block -> store(batch, block));
         round.clear();
-        List.copyOf(dirty).forEach(block -> store(batch, block, published));
+        List.copyOf(dirty).forEach(block -> store(batch, block));
         Meta.COUNTED.put(batch, published);
         roundOpen = false;
         recordsSinceRound = 0;
@@ -307,7 +339,7 @@ final class KeyCounts {
         recordsSinceRound = 0;
     }
 
-    private void storeReshaped(EngineBatch batch, long published) {
+    private void storeReshaped(EngineBatch batch) {
         if (removed.isEmpty() && reshaped.isEmpty()) {
             return;
         }
@@ -315,17 +347,18 @@ final class KeyCounts {
             batch.delete(Bucket.COUNT, start.bytes());
         }
         removed.clear();
-        List.copyOf(reshaped).forEach(block -> store(batch, block, published));
+        List.copyOf(reshaped).forEach(block -> store(batch, block));
     }
 
-    private void store(EngineBatch batch, Block block, long published) {
+    private void store(EngineBatch batch, Block block) {
         dirty.remove(block);
         reshaped.remove(block);
         if (block.count < 0) {
             return; // merged into its neighbour
         }
-        block.storedAt = published;
-        putCount(batch, block.start, block.count, published);
+        // The count has held since the last creation or deletion. Storing that revision preserves it across a restart.
+        block.storedAt = block.changedAt;
+        putCount(batch, block.start, block.count, block.changedAt);
     }
 
     /** Puts the count of the block that begins with {@code start}, as of a revision. */
@@ -336,13 +369,12 @@ final class KeyCounts {
     }
 
     private void add(LiveDelta delta) {
-        Block block = blocks.add(delta.key(), delta.sign());
+        Block block = blocks.add(delta.key(), delta.sign(), delta.revision());
         assert block.count >= 0 : "a block of " + block.count + " keys";
-        noteChange(block, delta.revision());
+        noteChange(block);
     }
 
-    private void noteChange(Block block, long revision) {
-        block.changedAt = revision;
+    private void noteChange(Block block) {
         dirty.add(block);
         if (block.count > MAX_BLOCK) {
             oversized.add(block);
@@ -357,7 +389,7 @@ final class KeyCounts {
             return;
         }
         blocks.remove(block);
-        blocks.add(previous, block.count);
+        blocks.add(previous.start, block.count, block.changedAt);
         block.count = -1;
         dirty.remove(block);
         reshaped.remove(block);
@@ -371,7 +403,8 @@ final class KeyCounts {
         long stamp = lock.writeLock();
         try {
             for (Block piece : pieces) {
-                blocks.add(block, -piece.count);
+                piece.changedAt = block.changedAt;
+                blocks.add(block.start, -piece.count, block.changedAt);
                 blocks.insert(piece);
             }
         } finally {

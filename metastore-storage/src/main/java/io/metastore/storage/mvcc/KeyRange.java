@@ -52,4 +52,14 @@ public record KeyRange(Key start, @Nullable Key end) {
     public boolean isEmpty() {
         return end != null && start.compareTo(end) >= 0;
     }
+
+    boolean endsAfter(Key key) {
+        return end == null || key.compareTo(end) < 0;
+    }
+
+    KeyRange intersect(KeyRange that) {
+        return new KeyRange(
+                start.compareTo(that.start) >= 0 ? start : that.start,
+                that.end != null && endsAfter(that.end) ? that.end : end);
+    }
 }

@@ -100,7 +100,14 @@ final class KvHasher {
     }
 
     private long liveKeys() {
-        return new PublishedView(store, store.currentRevision(), revision).count(KeyRange.ALL);
+        try {
+            return new PublishedView(store, store.currentRevision(), revision).count(KeyRange.ALL);
+        } catch (IllegalStateException aborted) {
+            if (store.isStill(content)) {
+                throw aborted;
+            }
+            return 0; // A snapshot restore has begun, so the caller discards the hash.
+        }
     }
 
     /**

@@ -6,7 +6,7 @@ import java.util.Locale;
 /**
  * What the key space may use, and the pace of compaction.
  *
- * @param cacheBytes heap for the newest versions of keys that were lately written or read
+ * @param cacheBytes heap for the newest versions of recently used keys; the caches for range reads may use as much again
  * @param spillBytes disk for those that the cache has no room for
  * @param maxReadBytes heap for the keys and values that one read may hold, or the answer to one write
  * @param compactionBatch records that compaction erases before it pauses

@@ -2,7 +2,6 @@ package io.metastore.storage.mvcc;
 
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
-import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
@@ -51,6 +50,7 @@ public final class MvccStore implements AutoCloseable {
     private final ReentrantLock writeLock = new ReentrantLock();
     // Replaced by restore, on the apply thread.
     private volatile KeyCounts counts;
+    private volatile ReadCaches readCaches;
     // How often the content was replaced. Guarded by writeLock.
     private long generation;
     // Written by the apply thread once the engine holds the batch; read by all.
@@ -69,6 +69,7 @@ public final class MvccStore implements AutoCloseable {
         this.keys = new CurrentKeys(engine, cache, history, config.maxWholeBytes());
         loadRevisions();
         this.counts = new KeyCounts(engine, keys, history, currentRevision);
+        this.readCaches = ReadCaches.empty(this);
         this.size.load(engine, history);
         this.compactor = new Compactor(this);
         this.writer = new WriteTxn(this);
@@ -115,18 +116,14 @@ public final class MvccStore implements AutoCloseable {
     public @Nullable RangeResult rangeIfHot(RangeQuery query) {
         int content = contents;
         long current = currentRevision;
-        if (isBeingReplaced(content) || query.countOnly() || !query.range().isSingleKey()) {
+        if (isBeingReplaced(content)) {
             return null;
         }
         if (query.revision() > 0 && (query.revision() > current || query.revision() < compactedRevision)) {
             return null;
         }
-        Head newest = keys.newestIfHot(query.range().start());
-        if (newest == null || newest.modRevision() > (query.revision() <= 0 ? current : query.revision())) {
-            return null;
-        }
-        RangeResult result = new RangeReader(query, new OneHead(newest), 0, Long.MAX_VALUE).read(current);
-        if (content != contents) {
+        RangeResult result = CachedView.tryRead(this, query, current);
+        if (result == null || content != contents || compactedRevision > current) {
             return null;
         }
         operations.ranges.increment();
@@ -149,37 +146,7 @@ public final class MvccStore implements AutoCloseable {
         if (query.revision() <= 0) {
             throw new IllegalArgumentException("pages are read at a pinned revision: " + query);
         }
-        KeyRange rest = new KeyRange(from, query.range().end());
-        boolean sorted = query.target() != SortTarget.KEY;
-        return readAt(query.revision(), view -> {
-            BodyBuilder body = new BodyBuilder(Math.min(maxKeys, 1024));
-            List<Head> toSort = new ArrayList<>();
-            Key next = null;
-            int kvs = 0;
-            long bytes = 0;
-            try (HeadSource.Heads heads = view.heads(rest, false)) {
-                for (Head found = heads.next(); found != null; found = heads.next()) {
-                    if (kvs == maxKeys || (kvs > 0 && bytes >= maxBytes)) {
-                        next = found.key();
-                        break;
-                    }
-                    Head head = found.full();
-                    if (sorted) {
-                        toSort.add(head);
-                    } else {
-                        RangeReader.append(body, head, query);
-                    }
-                    bytes += RangeReader.ENTRY_BYTES;
-                    bytes += query.keysOnly() && !sorted ? head.metaLength() : head.keyValueLength();
-                    kvs++;
-                }
-            }
-            toSort.sort(RangeReader.order(query));
-            for (Head head : toSort) {
-                RangeReader.append(body, head, query);
-            }
-            return new RangePage(body.build(), kvs, next);
-        });
+        return readAt(query.revision(), view -> new RangeReader(query, view, 0, maxBytes).readPage(from, maxKeys));
     }
 
     /** How many keys of the range are alive at a revision (0 or less: now). */
@@ -235,6 +202,34 @@ public final class MvccStore implements AutoCloseable {
         }
     }
 
+    /**
+     * Visits the next changes of one key range, in whole revisions, if they can be found faster than by {@link #changes}.
+     *
+     * @param sharers the number of ranges that could share one call of {@link #changes} instead; at least 1
+     * @return the revision to continue from; {@code fromRevision} if the caller must use {@link #changes}
+     */
+    public long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
+        int content = settledContent();
+        // At the compact revision itself, version chains may already be cut.
+        if (fromRevision <= Math.max(0, compactedRevision) || fromRevision > currentRevision) {
+            return fromRevision;
+        }
+        List<Change> found = new ArrayList<>();
+        long next = fromRevision;
+        try {
+            next = readCaches.changes().read(range, fromRevision, sharers, content, found);
+        } catch (RuntimeException failure) {
+            if (fromRevision > compactedRevision && isStill(content)) {
+                throw failure;
+            }
+        }
+        if (fromRevision <= compactedRevision || !isStill(content)) {
+            return fromRevision;
+        }
+        found.forEach(visitor);
+        return next;
+    }
+
     private long findChanges(long fromRevision, long toRevision, int maxRevisions, List<Change> found)
             throws CompactedException {
         checkHistory(fromRevision);
@@ -270,10 +265,12 @@ public final class MvccStore implements AutoCloseable {
         if (revision < compactedRevision || change.supersedes().equals(Revision.NONE) || change.isCreation()) {
             return null;
         }
-        Head before = history.read(
-                change.key(), change.supersedes().main(), change.supersedes().sub());
-        Head alive = before == null ? null : history.aliveAt(before, revision);
-        return alive == null || revision < compactedRevision ? null : alive.keyValue();
+        Head before = values().peek(change.key(), change.supersedes());
+        // One transaction may change a key several times.
+        while (before != null && before.modRevision() > revision) {
+            before = values().peek(change.key(), before.record().superseded());
+        }
+        return before == null || before.isTombstone() || revision < compactedRevision ? null : before.keyValue();
     }
 
     /** The one writer; apply thread only. */
@@ -330,6 +327,7 @@ public final class MvccStore implements AutoCloseable {
             engine.restore(checkpoint);
             generation++;
             keys.clearCache();
+            readCaches = ReadCaches.empty(this);
             loadRevisions();
             counts = new KeyCounts(engine, keys, history, currentRevision);
             size.load(engine, history);
@@ -386,6 +384,7 @@ public final class MvccStore implements AutoCloseable {
             for (PendingKeys.Version version : pending.all()) {
                 keys.written(version.head());
             }
+            index().apply(pending.all());
             size.publishPending();
             counts.publish(deltas, records, () -> {
                 compactedRevision = compactMark;
@@ -418,6 +417,22 @@ public final class MvccStore implements AutoCloseable {
 
     RecordCache cache() {
         return cache;
+    }
+
+    KeyIndex index() {
+        return readCaches.index();
+    }
+
+    VersionIndex versions() {
+        return readCaches.versions();
+    }
+
+    ValueLoader values() {
+        return readCaches.values();
+    }
+
+    long readCacheBytes() {
+        return readCaches.bytes();
     }
 
     KeyCounts counts() {
@@ -549,28 +564,5 @@ public final class MvccStore implements AutoCloseable {
         long finished = Meta.FINISHED_COMPACTION.read(engine, NEVER_COMPACTED)[0];
         compactedRevision = Math.max(scheduled, finished);
         currentRevision = Math.max(1, Math.max(history.newest(), compactedRevision));
-    }
-
-    /** A source that holds nothing but one version, found already. */
-    private record OneHead(Head newest) implements HeadSource {
-        @Override
-        public @Nullable Head head(Key key) {
-            return newest.isTombstone() ? null : newest;
-        }
-
-        @Override
-        public Heads heads(KeyRange range, boolean reverse) {
-            throw new IllegalStateException("one key was asked for");
-        }
-
-        @Override
-        public long count(KeyRange range) {
-            throw new IllegalStateException("one key was asked for");
-        }
-
-        @Override
-        public Head slim(Head head) {
-            return head;
-        }
     }
 }

@@ -1,11 +1,12 @@
 package io.metastore.storage.mvcc;
 
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The key space at one revision as the open batch sees it: what is pending laid over what is published. Apply thread. */
+/** The key space at one revision as the open batch sees it: pending changes over the published state. Apply thread. */
 final class PendingView implements HeadSource {
     private final MvccStore store;
     private final PendingKeys pending;
@@ -25,22 +26,22 @@ final class PendingView implements HeadSource {
                 return version.head().isTombstone() ? null : version.head();
             }
         }
-        // With its bytes where the cache has them: a transaction's read would else have the engine look for them.
+        // Prefer the cached record with its value, which saves the transaction an engine lookup.
         Head hot = store.keys().newestIfHot(key);
         Head newest = hot == null ? store.keys().newestForWriter(key) : hot;
-        return newest == null ? null : store.history().aliveAt(newest, revision);
+        return newest == null ? null : store.versions().aliveAt(newest, revision);
     }
 
     @Override
     public Heads heads(KeyRange range, boolean reverse) {
         Map<Key, PendingKeys.Version> overlay = reverse ? pending.in(range).descendingMap() : pending.in(range);
-        return new Merge(store.keys().scan(range, reverse), overlay.values().iterator(), reverse);
+        return new Merge(published().heads(range, reverse), overlay.values().iterator(), reverse);
     }
 
-    /** All in key order, for who changes each before he asks for the next. */
+    /** Like {@link #heads}, for a caller that changes each key before it requests the next. */
     Heads headsToChange(KeyRange range) {
         List<PendingKeys.Version> overlay = List.copyOf(pending.in(range).values());
-        return new Merge(store.keys().scan(range, false), overlay.iterator(), false);
+        return new Merge(published().heads(range, false), overlay.iterator(), false);
     }
 
     @Override
@@ -61,74 +62,58 @@ final class PendingView implements HeadSource {
         return count;
     }
 
-    /** What the batch has put is not in history yet. */
+    /** Keeps the value of a pending version, which is not in the history yet. */
     @Override
     public Head slim(Head head) {
         return head.modRevision() <= store.currentRevision() ? head.slim(store.history()) : head;
     }
 
-    /** Both in key order; where a key is in both, the pending versions lead back to the published ones. */
-    private final class Merge implements Heads {
-        private final CurrentKeys.Scan scan;
-        private final Iterator<PendingKeys.Version> overlay;
-        private final boolean reverse;
-        private @Nullable Key published;
-        private PendingKeys.@Nullable Version changed;
+    @Override
+    public void fill(List<Head> heads) {
+        store.values().fill(heads, true);
+    }
 
-        Merge(CurrentKeys.Scan scan, Iterator<PendingKeys.Version> overlay, boolean reverse) {
-            this.scan = scan;
+    private PublishedView published() {
+        long current = store.currentRevision();
+        return new PublishedView(store, current, Math.min(revision, current));
+    }
+
+    /** Merges published and pending keys in order. For a key in both, {@link #head} decides. */
+    private final class Merge implements Heads {
+        private final Heads base;
+        private final Iterator<PendingKeys.Version> overlay;
+        private final Comparator<Head> order;
+        private @Nullable Head published;
+        private @Nullable Head changed;
+
+        Merge(Heads base, Iterator<PendingKeys.Version> overlay, boolean reverse) {
+            this.base = base;
             this.overlay = overlay;
-            this.reverse = reverse;
-            stepScan();
+            this.order = reverse ? IndexPage.BY_KEY.reversed() : IndexPage.BY_KEY;
+            published = base.next();
             stepOverlay();
         }
 
         @Override
         public @Nullable Head next() {
-            while (published != null || changed != null) {
-                Head head = step();
+            while (changed != null && (published == null || order.compare(changed, published) <= 0)) {
+                Key key = changed.key();
+                if (published != null && published.key().equals(key)) {
+                    published = base.next();
+                }
+                stepOverlay();
+                Head head = head(key);
                 if (head != null) {
                     return head;
                 }
             }
-            return null;
-        }
-
-        private @Nullable Head step() {
-            Key key = published;
-            PendingKeys.Version version = changed;
-            int order = key == null
-                    ? 1
-                    : version == null ? -1 : key.compareTo(version.head().key());
-            if (reverse && key != null && version != null) {
-                order = -order;
-            }
-            if (order < 0 && key != null) {
-                Head head = store.history().aliveAt(scan.head(), revision);
-                stepScan();
-                return head;
-            }
-            if (version == null) {
-                throw new AssertionError("neither side has a key");
-            }
-            if (order == 0) {
-                stepScan();
-            }
-            stepOverlay();
-            return head(version.head().key());
-        }
-
-        private void stepScan() {
-            published = scan.next() ? scan.key() : null;
+            Head head = published;
+            published = base.next();
+            return head;
         }
 
         private void stepOverlay() {
-            changed = overlay.hasNext() ? overlay.next() : null;
-        }
-
-        @Override
-        public void close() {
-            scan.close();
+            changed = overlay.hasNext() ? overlay.next().head() : null;
         }
     }
 }

@@ -148,7 +148,10 @@ public final class PrefixReader {
             while (scan.next()) {
                 store.checkSettled();
                 RecordHeader record = scan.record();
-                if (store.history().isAliveAt(record, scan::key, blocks.revision())) {
+                boolean isAlive = record.main() <= blocks.revision()
+                        ? !record.tombstone()
+                        : store.versions().isAliveAt(scan.head(), blocks.revision());
+                if (isAlive) {
                     // Of what has changed since, the version before counts: nearly always the one that is meant.
                     int bytes = record.main() <= blocks.revision() ? record.keyValueBytes() : record.supersededBytes();
                     tally.key(scan.key().bytes(), bytes);

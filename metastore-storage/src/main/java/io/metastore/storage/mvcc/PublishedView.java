@@ -2,19 +2,20 @@ package io.metastore.storage.mvcc;
 
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The published key space at one revision. What it reads may be ahead of that revision, never behind: newer records are
- * followed back. It takes no engine snapshot, so whoever made it has to check afterwards that the compact mark hasn't
- * passed the revision.
+ * The published key space at one revision. The records that it finds may be newer than that revision, never older, and
+ * newer ones are resolved through the {@link VersionIndex}. The view takes no engine snapshot, so the caller must check
+ * afterwards that no compaction has passed the revision.
  */
 final class PublishedView implements ReadView, HeadSource {
     private final MvccStore store;
     private final long storeRevision;
     private final long revision;
-    /** What the answers so far hold: one read may ask for several ranges. */
+    /** Memory held by the responses so far. One transaction may read several ranges. */
     private long answerBytes;
 
     /**
@@ -34,14 +35,21 @@ final class PublishedView implements ReadView, HeadSource {
 
     @Override
     public @Nullable Head head(Key key) {
-        Head newest = store.keys().newest(key);
-        if (newest == null) {
-            return null;
+        Head newest = store.keys().newestIfHot(key);
+        return resolve(newest == null ? store.keys().newestMetadata(key) : newest);
+    }
+
+    @Override
+    public @Nullable Head headWithValue(Key key) {
+        if (revision < storeRevision) {
+            return HeadSource.super.headWithValue(key);
         }
-        if (newest.modRevision() <= revision) {
-            return newest.isTombstone() ? null : newest;
-        }
-        return store.history().aliveAt(newest, revision);
+        Head head = resolve(store.keys().newest(key));
+        return head == null ? null : head.full();
+    }
+
+    private @Nullable Head resolve(@Nullable Head newest) {
+        return newest == null ? null : store.versions().aliveAt(newest, revision);
     }
 
     @Override
@@ -50,14 +58,12 @@ final class PublishedView implements ReadView, HeadSource {
             Head head = head(range.start());
             return head == null || more.test(head);
         }
-        try (Heads heads = heads(range, false)) {
-            for (Head head = heads.next(); head != null; head = heads.next()) {
-                if (!more.test(head)) {
-                    return false;
-                }
-            }
-            return true;
-        }
+        return heads(range, false).allMatch(more);
+    }
+
+    @Override
+    public boolean forEachValue(KeyRange range, Predicate<Head> more) {
+        return withValues(heads(range, false)).allMatch(more);
     }
 
     @Override
@@ -84,24 +90,16 @@ final class PublishedView implements ReadView, HeadSource {
 
     @Override
     public Heads heads(KeyRange range, boolean reverse) {
-        CurrentKeys.Scan scan = store.keys().scan(range, reverse);
-        return new Heads() {
-            @Override
-            public @Nullable Head next() {
-                while (scan.next()) {
-                    store.checkSettled();
-                    Head head = store.history().aliveAt(scan.head(), revision);
-                    if (head != null) {
-                        return head;
-                    }
+        IndexCursor cursor = new IndexCursor(store, range, reverse, revision, true);
+        return () -> {
+            for (Head newest = cursor.next(); newest != null; newest = cursor.next()) {
+                store.checkSettled();
+                Head head = resolve(newest);
+                if (head != null) {
+                    return head;
                 }
-                return null;
             }
-
-            @Override
-            public void close() {
-                scan.close();
-            }
+            return null;
         };
     }
 
@@ -118,14 +116,23 @@ final class PublishedView implements ReadView, HeadSource {
         return head.slim(store.history());
     }
 
-    /** Ends early when the content is to be replaced: whoever counts then drops what comes of it, a hash too. */
+    @Override
+    public void fill(List<Head> heads) {
+        store.checkSettled();
+        store.values().fill(heads, true);
+    }
+
     private long scanCount(KeyRange range) {
         long count = 0;
-        try (CurrentKeys.Scan scan = store.keys().scan(range, false)) {
-            while (!store.isBeingReplaced() && scan.next()) {
-                if (store.history().isAliveAt(scan.record(), scan::key, revision)) {
-                    count++;
+        IndexCursor cursor = new IndexCursor(store, range, false, revision, true);
+        while (cursor.nextPage()) {
+            store.checkSettled();
+            if (cursor.pageChanged()) {
+                for (Head newest : cursor.page()) {
+                    count += store.versions().isAliveAt(newest, revision) ? 1 : 0;
                 }
+            } else {
+                count += cursor.page().size();
             }
         }
         return count;

@@ -3,22 +3,27 @@ package io.metastore.storage.mvcc;
 import io.metastore.api.rpc.RangeRequest.SortOrder;
 import io.metastore.api.rpc.RangeRequest.SortTarget;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses, orders and cuts what a query asks for, in etcd's order: count, cut by key where no other order or filter was
- * asked for, filter, sort, cut. A sort target without an order sorts ascending, but after that first cut.
+ * Evaluates a range query with etcd's semantics. Keys are filtered, sorted and limited by their metadata, and only the
+ * values of the response are loaded (all candidates' values for a sort by value). A sort target without a sort order
+ * sorts ascending, but only the first {@code limit + 1} keys.
  */
 final class RangeReader {
     private static final int KVS = 2;
     private static final int MORE = 3;
     private static final int COUNT = 4;
 
-    /** What an entry takes in memory beside its key and value. */
+    /** Heap used by a response entry in addition to its key and value. */
     static final int ENTRY_BYTES = 96;
-    /** So many more than twice the limit are found before those that will not be in the answer are dropped. */
-    private static final int SPARE_ENTRIES = 1000;
+    /** A limited sort drops candidates when it has this many more than twice the limit. */
+    private static final int SPARE_ENTRIES = 16;
+    /** Entries collected before their values are loaded. */
+    private static final int BATCH_ENTRIES = 1024;
 
     private final RangeQuery query;
     private final HeadSource source;
@@ -26,8 +31,8 @@ final class RangeReader {
     private long bytes;
 
     /**
-     * @param bytes that are held already, by what the same request has read before
-     * @param maxBytes of entries that may be held at once
+     * @param bytes memory already held by earlier reads of the same request
+     * @param maxBytes memory that the request may hold
      */
     RangeReader(RangeQuery query, HeadSource source, long bytes, long maxBytes) {
         this.bytes = bytes;
@@ -36,12 +41,12 @@ final class RangeReader {
         this.source = source;
     }
 
-    /** What is held, with the result. */
+    /** Memory held by the request, including this result. */
     long bytes() {
         return bytes;
     }
 
-    /** @param storeRevision what the header will say */
+    /** @param storeRevision the revision for the response header */
     RangeResult read(long storeRevision) {
         if (query.countOnly()) {
             long count = source.count(query.range());
@@ -51,17 +56,32 @@ final class RangeReader {
         if (query.range().isSingleKey()) {
             return readOne(storeRevision);
         }
-        if (query.isKeyOrdered() && !query.isFiltered()) {
-            return readInKeyOrder(storeRevision, false);
+        return query.target() == SortTarget.KEY ? readInKeyOrder(storeRevision) : readSorted(storeRevision);
+    }
+
+    /** Reads one chunk of a stream. It ends after {@code maxKeys} entries or with the one that reaches the byte limit. */
+    RangePage readPage(Key from, int maxKeys) {
+        HeadSource.Heads heads = source.heads(new KeyRange(from, query.range().end()), false);
+        List<Head> found = new ArrayList<>();
+        Head head = heads.next();
+        for (; head != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes); head = heads.next()) {
+            found.add(needsValues() ? head : source.slim(head));
+            bytes += responseBytes(head);
         }
-        if (query.order() == SortOrder.DESCEND && query.target() == SortTarget.KEY && !query.isFiltered()) {
-            return readInKeyOrder(storeRevision, true);
+        if (query.target() == SortTarget.VALUE) {
+            source.fill(found);
         }
-        return readAll(storeRevision);
+        if (query.target() != SortTarget.KEY) {
+            found.sort(order());
+        }
+        BodyBuilder body = new BodyBuilder();
+        append(body, found);
+        return new RangePage(body.build(), found.size(), head == null ? null : head.key());
     }
 
     private RangeResult readOne(long storeRevision) {
-        Head head = source.head(query.range().start());
+        Key key = query.range().start();
+        Head head = query.keysOnly() || query.isFiltered() ? source.head(key) : source.headWithValue(key);
         if (head == null) {
             return new RangeResult(storeRevision, ResponseBody.EMPTY, 0, 0, false);
         }
@@ -69,94 +89,107 @@ final class RangeReader {
             return new RangeResult(
                     storeRevision, new BodyBuilder(0).varint(COUNT, 1).build(), 0, 1, false);
         }
-        if (query.keysOnly()) {
-            return result(storeRevision, List.of(head), 1, false);
+        if (query.keysOnly() || !head.isFull()) {
+            return result(storeRevision, Arrays.asList(head), 1, false);
         }
         hold(ENTRY_BYTES + head.keyValueLength());
-        return new RangeResult(storeRevision, SingleBody.of(head.full()), 1, 1, false);
+        return new RangeResult(storeRevision, SingleBody.of(head), 1, 1, false);
     }
 
-    private RangeResult readInKeyOrder(long storeRevision, boolean reverse) {
-        if (query.target() != SortTarget.KEY) {
-            return readSortedCut(storeRevision);
-        }
+    private RangeResult readInKeyOrder(long storeRevision) {
+        HeadSource.Heads heads = source.heads(query.range(), query.order() == SortOrder.DESCEND);
         BodyBuilder body = new BodyBuilder();
+        List<Head> batch = new ArrayList<>();
         int found = 0;
+        long seen = 0;
         boolean more = false;
-        try (HeadSource.Heads heads = source.heads(query.range(), reverse)) {
-            for (Head head = heads.next(); head != null; head = heads.next()) {
-                if (query.limit() > 0 && found == query.limit()) {
-                    more = true;
-                    break;
-                }
-                found++;
-                Head full = head.full();
-                hold(ENTRY_BYTES + (query.keysOnly() ? full.metaLength() : full.keyValueLength()));
-                append(body, full, query);
+        for (Head head = heads.next(); head != null; head = heads.next()) {
+            seen++;
+            if (!passesFilter(head)) {
+                continue;
+            }
+            if (query.limit() > 0 && found == query.limit()) {
+                more = true;
+                break;
+            }
+            found++;
+            hold(responseBytes(head));
+            batch.add(
+                    query.keysOnly() && head.keyValueLength() > IndexPage.MAX_INLINE_BYTES ? source.slim(head) : head);
+            if (batch.size() == BATCH_ENTRIES) {
+                append(body, batch);
+                batch.clear();
             }
         }
-        long count = more ? source.count(query.range()) : found;
+        append(body, batch);
+        long count = more ? source.count(query.range()) : seen;
         body.bool(MORE, more).varint(COUNT, count);
         return new RangeResult(storeRevision, body.build(), found, count, more);
     }
 
-    /** A sort target without an order: what lies first in key order, one more than the limit, is sorted and then cut. */
-    private RangeResult readSortedCut(long storeRevision) {
+    private RangeResult readSorted(long storeRevision) {
+        long heldBefore = bytes;
+        Candidates candidates = new Candidates();
+        HeadSource.Heads heads = query.target() == SortTarget.VALUE ? source.withValues(candidates) : candidates;
+        Comparator<Head> order = order();
         List<Head> found = new ArrayList<>();
-        boolean more = false;
-        try (HeadSource.Heads heads = source.heads(query.range(), false)) {
-            for (Head head = heads.next(); head != null; head = heads.next()) {
-                Head kept = needsValues() ? head.full() : source.slim(head);
-                found.add(kept);
-                hold(heldBytes(kept));
-                if (query.limit() > 0 && found.size() > query.limit()) {
-                    more = true;
-                    break;
-                }
+        Head worstKept = null;
+        for (Head head = heads.next(); head != null; head = heads.next()) {
+            if (worstKept != null && order.compare(head, worstKept) >= 0) {
+                continue;
+            }
+            Head kept = keepsValueWhileSorting(head) ? head : source.slim(head);
+            found.add(kept);
+            hold(heldBytes(kept));
+            if (query.limit() > 0 && (found.size() - SPARE_ENTRIES) / 2 > query.limit()) {
+                sortAndLimit(found, order);
+                worstKept = found.get(found.size() - 1);
             }
         }
-        long count = more ? source.count(query.range()) : found.size();
-        found.sort(order(query));
-        return result(storeRevision, more ? found.subList(0, found.size() - 1) : found, count, more);
+        sortAndLimit(found, order);
+        bytes = heldBefore;
+        long count = candidates.isCutOff() ? source.count(query.range()) : candidates.seen;
+        return result(storeRevision, found, count, candidates.passed > found.size());
     }
 
-    private RangeResult readAll(long storeRevision) {
-        // Of many that will be dropped only the numbers are kept.
-        boolean slims = !needsValues() || (query.limit() > 0 && query.target() != SortTarget.VALUE);
-        List<Head> found = new ArrayList<>();
-        long count = 0;
-        boolean more = false;
-        try (HeadSource.Heads heads = source.heads(query.range(), false)) {
-            for (Head head = heads.next(); head != null; head = heads.next()) {
-                count++;
+    /** The versions that take part in a sort, in key order. */
+    private final class Candidates implements HeadSource.Heads {
+        private final HeadSource.Heads heads = source.heads(query.range(), false);
+        private final boolean limitsFirst = query.limit() > 0 && query.isKeyOrdered() && !query.isFiltered();
+        private long seen;
+        private long passed;
+
+        boolean isCutOff() {
+            return limitsFirst && passed > query.limit();
+        }
+
+        @Override
+        public @Nullable Head next() {
+            for (Head head = isCutOff() ? null : heads.next(); head != null; head = heads.next()) {
+                seen++;
                 if (passesFilter(head)) {
-                    Head kept = slims ? source.slim(head) : head.full();
-                    found.add(kept);
-                    hold(heldBytes(kept));
-                    if (query.limit() > 0 && (found.size() - SPARE_ENTRIES) / 2 > query.limit()) {
-                        more |= sortAndCut(found);
-                    }
+                    passed++;
+                    return head;
                 }
             }
+            return null;
         }
-        more |= sortAndCut(found);
-        return result(storeRevision, found, count, more);
     }
 
-    /** Drops what is beyond the limit, and says whether anything was. What is found later is to be added behind. */
-    private boolean sortAndCut(List<Head> found) {
-        if (query.order() != SortOrder.NONE || query.target() != SortTarget.KEY) {
-            found.sort(order(query));
+    private boolean keepsValueWhileSorting(Head head) {
+        return query.target() == SortTarget.VALUE
+                || (!query.keysOnly() && (query.limit() <= 0 || head.keyValueLength() <= IndexPage.MAX_INLINE_BYTES));
+    }
+
+    private void sortAndLimit(List<Head> found, Comparator<Head> order) {
+        found.sort(order);
+        while (query.limit() > 0 && found.size() > query.limit()) {
+            bytes -= heldBytes(found.remove(found.size() - 1));
         }
-        if (query.limit() <= 0 || found.size() <= query.limit()) {
-            return false;
-        }
-        List<Head> dropped = found.subList((int) query.limit(), found.size());
-        for (Head head : dropped) {
-            bytes -= heldBytes(head);
-        }
-        dropped.clear();
-        return true;
+    }
+
+    private int responseBytes(Head head) {
+        return ENTRY_BYTES + (needsValues() ? head.keyValueLength() : head.key().length());
     }
 
     private boolean needsValues() {
@@ -183,8 +216,8 @@ final class RangeReader {
         return (min == 0 || revision >= min) && (max == 0 || revision <= max);
     }
 
-    /** Equal ones stay in ascending key order, also when descending: sorting is stable, and the input has that order. */
-    static Comparator<Head> order(RangeQuery query) {
+    /** Ties stay in ascending key order, also in a descending sort: the sort is stable and its input is in key order. */
+    private Comparator<Head> order() {
         Comparator<Head> ascending =
                 switch (query.target()) {
                     case KEY, UNRECOGNIZED -> Comparator.comparing(Head::key);
@@ -197,25 +230,24 @@ final class RangeReader {
     }
 
     private RangeResult result(long storeRevision, List<Head> heads, long count, boolean more) {
-        BodyBuilder body = new BodyBuilder(heads.size());
-        for (Head head : heads) {
-            if (!head.isFull()) {
-                hold(query.keysOnly() ? head.key().length() : head.keyValueLength());
-            }
-            append(body, head, query);
-        }
+        BodyBuilder body = new BodyBuilder();
+        heads.forEach(head -> hold(responseBytes(head)));
+        append(body, heads);
         body.bool(MORE, more).varint(COUNT, count);
         return new RangeResult(storeRevision, body.build(), heads.size(), count, more);
     }
 
-    /** Keys only means without value, and without lease unless the values had to be read for sorting. */
-    static void append(BodyBuilder body, Head head, RangeQuery query) {
+    /** As in etcd, a keys-only entry has no value, and has its lease only in a sort by value. */
+    private void append(BodyBuilder body, List<Head> heads) {
         if (!query.keysOnly()) {
-            body.message(KVS, head);
-        } else if (query.target() == SortTarget.VALUE && head.lease() != 0) {
-            body.message(KVS, head.full().keyValueWithoutValue());
-        } else {
-            body.message(KVS, head.keyAndNumbers());
+            source.fill(heads);
+        }
+        for (Head head : heads) {
+            if (query.keysOnly()) {
+                body.message(KVS, head.keyValueWithoutValue(query.target() == SortTarget.VALUE));
+            } else {
+                body.message(KVS, head);
+            }
         }
     }
 }

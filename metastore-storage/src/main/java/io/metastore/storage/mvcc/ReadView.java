@@ -16,6 +16,11 @@ public interface ReadView {
     /** Offers the live versions in key order until {@code more} says false; true if it never did. */
     boolean forEachHead(KeyRange range, Predicate<Head> more);
 
+    /** Like {@link #forEachHead}, and faster if {@code more} reads the values. */
+    default boolean forEachValue(KeyRange range, Predicate<Head> more) {
+        return forEachHead(range, more);
+    }
+
     /**
      * Answers a query; a query without a revision is about this moment.
      *

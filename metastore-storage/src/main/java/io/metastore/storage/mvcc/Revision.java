@@ -18,6 +18,17 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
         return byMain != 0 ? byMain : Long.compare(sub, that.sub);
     }
 
+    /** The generated hash, {@code 31 * main + sub}, collides for transactions with many changes. */
+    @Override
+    public int hashCode() {
+        return Long.hashCode(main * 0x9E3779B97F4A7C15L + sub);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Revision that && main == that.main && sub == that.sub;
+    }
+
     @Override
     public String toString() {
         return main + "." + sub;

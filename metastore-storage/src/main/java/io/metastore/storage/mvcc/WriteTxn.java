@@ -93,13 +93,20 @@ public final class WriteTxn implements ReadView {
         }
         long count = 0;
         PendingView now = now();
-        try (HeadSource.Heads heads = now.headsToChange(range)) {
-            for (Head head = heads.next(); head != null; head = heads.next()) {
-                delete(now.slim(head), deleted);
-                count++;
-            }
+        HeadSource.Heads heads = now.headsToChange(range);
+        long keptBytes = 0;
+        for (Head head = heads.next(); head != null; head = heads.next()) {
+            // The first values stay, so that a small deletion with prev_kv does not read them again.
+            keptBytes += head.keyValueLength();
+            delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), deleted);
+            count++;
         }
         return count;
+    }
+
+    /** Replaces each version in the list by the same version with its value. Faster than loading them one by one. */
+    public void loadValues(List<Head> heads) {
+        now().fill(heads);
     }
 
     /**
@@ -146,14 +153,13 @@ public final class WriteTxn implements ReadView {
             Head head = head(range.start());
             return head == null || more.test(head);
         }
-        try (HeadSource.Heads heads = now().heads(range, false)) {
-            for (Head head = heads.next(); head != null; head = heads.next()) {
-                if (!more.test(head)) {
-                    return false;
-                }
-            }
-            return true;
-        }
+        return now().heads(range, false).allMatch(more);
+    }
+
+    @Override
+    public boolean forEachValue(KeyRange range, Predicate<Head> more) {
+        PendingView now = now();
+        return now.withValues(now.heads(range, false)).allMatch(more);
     }
 
     /** Ends the command: true if it changed something, so that its revision is taken. */
@@ -248,9 +254,12 @@ public final class WriteTxn implements ReadView {
     }
 
     private Head add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable Head before) {
-        // A tombstone behind the mark is or will be erased: that it is not referred to must not depend on how far.
+        // A tombstone below the published compact revision may be erased. The revision pending in this batch
+        // does not count: readers follow the link until the batch is published.
         RecordHeader superseded =
-                before == null || (before.isTombstone() && before.modRevision() < compactMark) ? null : before.record();
+                before == null || (before.isTombstone() && before.modRevision() < store.compactedRevision())
+                        ? null
+                        : before.record();
         RecordHeader record = new RecordHeader(
                 lastRevision + 1,
                 sub++,

@@ -7,6 +7,7 @@ import io.metastore.storage.mvcc.Head;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.ReadView;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Do the compares of a transaction hold? Any thread; the answer depends on the view alone. */
 final class Compares {
@@ -30,11 +31,13 @@ final class Compares {
             return head == null ? holdsForNoKey(compare) : holds(compare, head);
         }
         boolean[] any = new boolean[1];
-        boolean all = range.isEmpty()
-                || view.forEachHead(range, head -> {
-                    any[0] = true;
-                    return holds(compare, head);
-                });
+        Predicate<Head> test = head -> {
+            any[0] = true;
+            return holds(compare, head);
+        };
+        boolean all = compare.getTarget() == CompareTarget.VALUE
+                ? view.forEachValue(range, test)
+                : view.forEachHead(range, test);
         return any[0] ? all : holdsForNoKey(compare);
     }
 

@@ -189,6 +189,7 @@ public final class StateTxn {
 
     private ResponseBody deletion(long deleted, List<Head> previous) {
         previous.forEach(keys::hold);
+        keys.loadValues(previous);
         BodyBuilder body =
                 new BodyBuilder(2 * previous.size()).varint(DeleteRangeResponse.DELETED_FIELD_NUMBER, deleted);
         previous.forEach(head -> body.message(DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, head));

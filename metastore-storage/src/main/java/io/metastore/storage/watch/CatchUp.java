@@ -2,6 +2,7 @@ package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
+import io.metastore.storage.mvcc.KeyRange;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,25 +20,26 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings watchers forward from the store, on the one catch-up thread.
+ * Reads history for watchers that lag behind, on the single catch-up thread.
  *
- * <p>It works in rounds. A round holds everyone who asked before it began, oldest cursor first, and gives each one slice
- * of history; those whose cursors lie in the same slice share its reading. A slice is bounded in revisions and bytes.
- * What was found goes to the watcher's lane, which alone moves the cursor and asks again if that is not yet enough.
+ * <p>Work proceeds in rounds. Each watcher that was waiting when a round began gets one slice of history, bounded in
+ * bytes. The round first tries to read each watched range by key, which skips the changes of other keys. The remaining
+ * watchers share scans of the full history, oldest cursor first. Events go to the watcher's lane, which moves the cursor
+ * and requests another slice if needed.
  */
 final class CatchUp implements Runnable {
     private static final int MAX_SLICE_REVISIONS = 1_000;
     private static final long SLICE_BYTES = 1 << 20;
-    /** Slices that lanes have not looked at yet. */
+    /** Bounds the slices that lanes have not taken yet. */
     private static final long MAX_IN_FLIGHT_BYTES = 16 << 20;
-    /** Events times who wants them: what is found in a slice has to fit the heap. */
+    /** Bounds events times interested watchers, so that the matches of a slice fit the heap. */
     private static final long MAX_MATCHES = 1_000_000;
-    /** So many for each event are fine in any case: the event itself takes more. */
+    /** This many matches per event are always allowed: the event itself is larger. */
     private static final long MATCHES_PER_EVENT = 16;
 
     private record Request(Watcher watcher, Lane lane, Interest interest, long from) {}
 
-    /** Who gets the same. */
+    /** Identifies watchers that receive the same events. */
     private record Wanted(Interest interest, long from) {}
 
     private final WatchHub hub;
@@ -52,6 +54,11 @@ final class CatchUp implements Runnable {
 
     // catch-up thread only
     private final ArrayDeque<Request> round = new ArrayDeque<>();
+    /** The requests of this round that have yet to try a search by key, grouped by range. */
+    private final ArrayDeque<List<Request>> searches = new ArrayDeque<>();
+
+    private final List<Request> toScan = new ArrayList<>();
+    private int rangesInRound;
     private int sliceRevisions = MAX_SLICE_REVISIONS;
     private long matches;
 
@@ -85,15 +92,24 @@ final class CatchUp implements Runnable {
             return; // a lane that takes its slice schedules again
         }
         hub.guard(this::serveOneSlice);
-        if (!round.isEmpty() || !incoming.isEmpty()) {
+        if (!round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty()) {
             schedule();
         }
     }
 
     private void serveOneSlice() {
-        if (round.isEmpty()) {
+        if (round.isEmpty() && searches.isEmpty()) {
             beginRound();
         }
+        while (!searches.isEmpty()) {
+            if (serveByKey(searches.remove()) && !searches.isEmpty()) {
+                return;
+            }
+        }
+        toScan.sort(Comparator.comparingLong(Request::from));
+        toScan.forEach(request -> request.watcher().scanned());
+        round.addAll(toScan);
+        toScan.clear();
         Request oldest = round.peekFirst();
         if (oldest == null) {
             return;
@@ -113,12 +129,39 @@ final class CatchUp implements Runnable {
     }
 
     private void beginRound() {
-        List<Request> asked = new ArrayList<>();
+        Map<KeyRange, List<Request>> byRange = new LinkedHashMap<>();
         for (Request request = incoming.poll(); request != null; request = incoming.poll()) {
-            asked.add(request);
+            if (request.watcher().shouldSearchByKey()) {
+                byRange.computeIfAbsent(request.interest().range(), range -> new ArrayList<>())
+                        .add(request);
+            } else {
+                toScan.add(request);
+            }
         }
-        asked.sort(Comparator.comparingLong(Request::from));
-        round.addAll(asked);
+        byRange.values().forEach(requests -> requests.sort(Comparator.comparingLong(Request::from)));
+        searches.addAll(byRange.values());
+        rangesInRound = byRange.size();
+    }
+
+    /** Serves the oldest of the requests for one range. Returns false if they are all left to the scan. */
+    private boolean serveByKey(List<Request> requests) {
+        Request oldest = requests.get(0);
+        List<WatchEvent> events = new ArrayList<>();
+        long next = history.changesIn(
+                oldest.interest().range(), oldest.from(), rangesInRound, change -> events.add(new WatchEvent(change)));
+        Slice slice = new Slice(events, next);
+        List<Request> covered =
+                requests.stream().takeWhile(request -> request.from() < next).toList();
+        Map<Wanted, List<WatchEvent>> found = covered.isEmpty() ? null : find(slice, covered);
+        if (found == null) {
+            toScan.addAll(requests);
+            return false;
+        }
+        serve(slice, covered, found);
+        if (covered.size() < requests.size()) {
+            searches.add(requests.subList(covered.size(), requests.size()));
+        }
+        return true;
     }
 
     private List<Request> takeBelow(long revision) {
@@ -130,7 +173,7 @@ final class CatchUp implements Runnable {
         return taken;
     }
 
-    /** For them the slice is read again. */
+    /** Returns the later half to the round, which reads the slice again for them. */
     private void giveBackHalf(List<Request> requests) {
         List<Request> later = requests.subList(requests.size() / 2, requests.size());
         for (int i = later.size() - 1; i >= 0; i--) {
@@ -159,7 +202,7 @@ final class CatchUp implements Runnable {
         byLane.forEach((lane, wanted) -> deliver(lane, wanted, found, slice.next()));
     }
 
-    /** Blocks are made for each lane anew, as they belong to one; the encoded events in them are shared. */
+    /** Each lane gets its own blocks. The encoded events in them are shared. */
     private void deliver(
             Lane lane, Map<Wanted, List<Watcher>> watchers, Map<Wanted, List<WatchEvent>> found, long next) {
         List<Delivery> deliveries = new ArrayList<>();
@@ -190,7 +233,7 @@ final class CatchUp implements Runnable {
         });
     }
 
-    /** Null if it is too much at once, which it never is for a few requests. */
+    /** Matches events to requests. Returns null if there are too many matches, which a few requests never have. */
     private @Nullable Map<Wanted, List<WatchEvent>> find(Slice slice, List<Request> requests) {
         Map<Wanted, List<WatchEvent>> found = new HashMap<>();
         WatcherIndex<Wanted> index = new WatcherIndex<>();
@@ -231,7 +274,7 @@ final class CatchUp implements Runnable {
         return new Slice(events, next);
     }
 
-    /** The next slice is meant to have as many revisions as make a slice's bytes, going by this one. */
+    /** Sizes the next slice from the bytes per revision of this one. */
     private void adapt(List<WatchEvent> events, long revisions) {
         long bytes = 1;
         for (WatchEvent event : events) {

@@ -2,6 +2,7 @@ package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -28,5 +29,10 @@ record StoreHistory(MvccStore store) implements WatchHistory {
     @Override
     public byte @Nullable [] keyValueBefore(Change change) {
         return store.keyValueBefore(change);
+    }
+
+    @Override
+    public long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
+        return store.changesIn(range, fromRevision, sharers, visitor);
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -31,4 +32,9 @@ public interface WatchHistory {
 
     /** The marshaled KeyValue of the change's key just before it; null if there was none or it is compacted. */
     byte @Nullable [] keyValueBefore(Change change);
+
+    /** See {@link MvccStore#changesIn}. By default the caller always has to use {@link #changes}. */
+    default long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
+        return fromRevision;
+    }
 }

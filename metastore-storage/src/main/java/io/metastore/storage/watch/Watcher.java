@@ -47,6 +47,8 @@ final class Watcher {
     private boolean toldSinceTick;
     private @Nullable WatcherGroup group;
     private int slot;
+    // Owned by the catch-up thread while it has a request of this watcher.
+    private int scans;
 
     Watcher(
             StreamWatches stream,
@@ -106,6 +108,19 @@ final class Watcher {
         assert state != State.CLOSED : "closed for good";
         stream.stateChanged(state, newState);
         state = newState;
+        if (newState == State.SYNCED) {
+            scans = 0;
+        }
+    }
+
+    /** Counts a slice of the full history read for this watcher. */
+    void scanned() {
+        scans++;
+    }
+
+    /** A search by key that was declined is tried again after 1, 2, 4, 8, ... scanned slices. */
+    boolean shouldSearchByKey() {
+        return Integer.bitCount(scans) <= 1;
     }
 
     void setNext(long revision) {

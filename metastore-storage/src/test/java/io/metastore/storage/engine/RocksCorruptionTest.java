@@ -22,6 +22,7 @@ class RocksCorruptionTest {
 
     enum Read {
         GET,
+        GET_ALL,
         CURSOR,
         REVERSE_CURSOR,
         SNAPSHOT_GET,
@@ -71,6 +72,7 @@ class RocksCorruptionTest {
         try (EngineSnapshot snapshot = engine.snapshot()) {
             switch (read) {
                 case GET -> engine.get(Bucket.REV, KEY);
+                case GET_ALL -> engine.getAll(Bucket.REV, List.of(KEY, new byte[] {2}));
                 case CURSOR -> drain(engine.cursor(Bucket.REV, null, null));
                 case REVERSE_CURSOR -> drain(engine.reverseCursor(Bucket.REV, null, null));
                 case SNAPSHOT_GET -> snapshot.get(Bucket.REV, KEY);

@@ -21,9 +21,10 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Readers beside the writer and the compactor. Every transaction moves one unit between two of the accounts, creates one
@@ -40,9 +41,10 @@ class ConcurrencyTest {
     @TempDir
     Path directory;
 
-    @Test
-    void everyReaderSeesWholeRevisions() throws Exception {
-        MvccConfig config = new MvccConfig(20_000, 20_000, 1 << 20, 100, Duration.ofNanos(1000), 1000, 16);
+    @ParameterizedTest
+    @ValueSource(ints = {20_000, 1 << 20, 64 << 20})
+    void everyReaderSeesWholeRevisions(int cacheBytes) throws Exception {
+        MvccConfig config = new MvccConfig(cacheBytes, 20_000, 1 << 20, 100, Duration.ofNanos(1000), 1000, 16);
         try (KvEngine engine =
                         RocksEngine.open(directory.resolve("state"), new EngineConfig(8 << 20, 2 << 20, 4096, 2));
                 MvccStore store = MvccStore.open(engine, config)) {

@@ -42,7 +42,7 @@ class InterruptedReadsTest {
     }
 
     private static final class Run {
-        private static final int[] CACHE_BYTES = {0, 16 << 10, 64 << 10};
+        private static final int[] CACHE_BYTES = {0, 16 << 10, 64 << 10, 256 << 10, 8 << 20};
         /** The smallest cache does not hold all values, and none of the longest. */
         private static final int MAX_VALUE_BYTES = 1200;
 

@@ -56,9 +56,9 @@ class KeyValuesTest {
         assertThat(head.value().toByteArray()).isEqualTo(value);
         assertThat(head.keyValue()).isEqualTo(encoded);
         assertThat(head.compareValue(ByteString.copyFrom(value))).isZero();
-        assertThat(head.keyValueWithoutValue())
+        assertThat(head.keyValueWithoutValue(true))
                 .isEqualTo(KeyValues.encode(Key.of(key), create, 9, version, ByteString.EMPTY, lease));
-        assertThat(Arrays.copyOfRange(shifted, 3, 3 + head.metaLength()))
+        assertThat(head.keyValueWithoutValue(false))
                 .isEqualTo(KeyValues.encode(Key.of(key), create, 9, version, ByteString.EMPTY, 0));
     }
 

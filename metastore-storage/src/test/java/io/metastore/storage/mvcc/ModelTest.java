@@ -23,10 +23,14 @@ import java.util.Random;
 import java.util.function.Supplier;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Random commands from a seed: the store and a naive model agree on every answer, at every readable revision. */
 class ModelTest {
     private static final List<ByteString> KEYS = keys();
+    private static final int MANY_KEYS = 1500;
     private static final MvccConfig TINY_CACHE = StoreFixture.CONFIG.withCache(16 << 10, 8 << 20);
     private static final MvccConfig NO_CACHE = StoreFixture.CONFIG.withCache(0, 0);
 
@@ -48,6 +52,19 @@ class ModelTest {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
+        }
+    }
+
+    /** Enough keys to split and merge index pages and count blocks, with budgets that force eviction. */
+    @ParameterizedTest
+    @ValueSource(ints = {128 << 10, 256 << 10, 512 << 10, 1 << 20, 2 << 20, 64 << 20})
+    void agreesWithTheModelOnManyKeys(int cacheBytes, @TempDir Path directory) {
+        MvccConfig config = StoreFixture.CONFIG.withCache(cacheBytes, 0).withMaxWholeBytes(1000);
+        try (KvEngine engine = new MemoryEngine()) {
+            Run run = new Run(engine, cacheBytes, config);
+            run.goWithManyKeys(config, directory);
+            assertThat(run.slicesByKey).isPositive();
+            assertThat(run.hotRanges).isPositive();
         }
     }
 
@@ -77,6 +94,9 @@ class ModelTest {
         private final Random random;
         private final StoreFixture store;
         private final ModelStore model = new ModelStore();
+        private boolean manyKeys;
+        private int slicesByKey;
+        private int hotRanges;
 
         Run(KvEngine engine, long seed, MvccConfig config) {
             random = new Random(seed);
@@ -88,7 +108,7 @@ class ModelTest {
                 batch();
                 for (int i = 0; i < 6; i++) {
                     RangeRequest request = request();
-                    same(() -> store.range(request), () -> model.range(request), request);
+                    read(request);
                 }
                 history();
                 if (random.nextInt(4) == 0) {
@@ -100,9 +120,98 @@ class ModelTest {
                 if (random.nextInt(6) == 0) {
                     store.engine.flush();
                 }
+                assertThat(store.mvcc.readCacheBytes())
+                        .isLessThanOrEqualTo(store.mvcc.config().cacheBytes());
             }
             everyRevision();
             pages();
+        }
+
+        void goWithManyKeys(MvccConfig config, Path directory) {
+            manyKeys = true;
+            for (int round = 0; round < 80; round++) {
+                bulkWrite(store);
+                if (random.nextInt(4) == 0) {
+                    batch();
+                }
+                for (int i = 0; i < 20; i++) {
+                    read(request());
+                }
+                changesByKey();
+                switch (random.nextInt(24)) {
+                    case 0 -> store.reopen(config);
+                    case 1 -> store.mvcc = MvccStore.open(store.engine, config); // as after a crash
+                    case 2 -> restoreNewerSnapshot(directory.resolve("old" + round), directory.resolve("new" + round));
+                    case 3, 4, 5 -> store.erase();
+                    default -> {}
+                }
+                assertThat(store.mvcc.readCacheBytes()).isLessThanOrEqualTo(config.cacheBytes());
+            }
+            pages();
+        }
+
+        private void bulkWrite(StoreFixture target) {
+            int first = random.nextInt(MANY_KEYS);
+            int end = Math.min(MANY_KEYS, first + random.nextInt(700));
+            int stride = 1 + random.nextInt(2);
+            boolean deletes = random.nextInt(3) == 0;
+            String padding = "-".repeat(600 * random.nextInt(3));
+            model.begin();
+            target.apply(txn -> {
+                for (int i = first; i < end; i += stride) {
+                    if (deletes) {
+                        txn.deleteRange(KeyRange.ofKey(Key.of(key(i))), null);
+                        model.deleteRange(key(i), ByteString.EMPTY);
+                    } else {
+                        ByteString value = ByteString.copyFromUtf8(random.nextInt(100) + padding);
+                        txn.put(Key.of(key(i)), value, i % 3);
+                        model.put(key(i), value, i % 3);
+                    }
+                }
+            });
+            model.end();
+        }
+
+        private void restoreNewerSnapshot(Path older, Path newer) {
+            store.engine.checkpoint(older);
+            try (KvEngine leader = new MemoryEngine()) {
+                leader.restore(older);
+                bulkWrite(new StoreFixture(leader));
+                leader.checkpoint(newer);
+            }
+            store.mvcc.restore(newer);
+        }
+
+        /** Reads twice, so that the second read uses the caches that the first one filled. */
+        private void read(RangeRequest request) {
+            Object expected = outcome(() -> model.range(request));
+            RangeQuery query = RangeQuery.fromRequest(request);
+            for (int i = 0; i < 2; i++) {
+                RangeResult hot = store.mvcc.rangeIfHot(query);
+                if (hot != null) {
+                    same(() -> StoreFixture.parse(hot), () -> expected, request);
+                    hotRanges += hot.kvs() > 1 ? 1 : 0;
+                }
+                same(() -> store.range(request), () -> expected, request);
+            }
+        }
+
+        private void changesByKey() {
+            int first = 150 * random.nextInt(10);
+            KeyRange range = KeyRange.fromRequest(key(first), key(first + 20));
+            long from = 1 + random.nextInt((int) model.revision());
+            List<Change> found = new ArrayList<>();
+            long next = store.mvcc.changesIn(range, from, 1, found::add);
+            assertThat(found.stream().map(Run::event).toList())
+                    .isEqualTo(model.events(from, next - 1).stream()
+                            .filter(event ->
+                                    range.contains(Key.of(event.keyValue().getKey())))
+                            .toList());
+            slicesByKey += found.isEmpty() ? 0 : 1;
+        }
+
+        private static ByteString key(int number) {
+            return ByteString.copyFromUtf8("k" + (10_000 + number));
         }
 
         private void batch() {
@@ -292,7 +401,7 @@ class ModelTest {
         }
 
         private ByteString key() {
-            return KEYS.get(random.nextInt(KEYS.size()));
+            return manyKeys ? key(random.nextInt(MANY_KEYS)) : KEYS.get(random.nextInt(KEYS.size()));
         }
 
         private ByteString rangeEnd() {

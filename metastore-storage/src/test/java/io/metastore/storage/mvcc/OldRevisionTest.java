@@ -89,4 +89,28 @@ class OldRevisionTest {
             assertThat(store.mvcc.count(KEYS, revision)).isEqualTo(then.size());
         }
     }
+
+    @Test
+    void unpublishedCompactionDoesNotHideAKeyFromReaders() {
+        store.put("k", "published");
+        WriteTxn txn = store.mvcc.writer();
+        txn.begin();
+        txn.deleteRange(KEYS, null);
+        txn.end();
+        txn.begin();
+        txn.put(Key.of("other"), copyFromUtf8(""), 0);
+        txn.end();
+        txn.compact(txn.revision());
+        txn.begin();
+        txn.put(Key.of("k"), copyFromUtf8("pending"), 0);
+        txn.end();
+        List<String> seen = new ArrayList<>();
+        engine.afterWrite = () -> StoreFixture.parse(store.mvcc.range(RangeQuery.of(KEYS, 0)))
+                .getKvsList()
+                .forEach(kv -> seen.add(kv.getValue().toStringUtf8()));
+
+        txn.commit();
+
+        assertThat(seen).containsExactly("published");
+    }
 }

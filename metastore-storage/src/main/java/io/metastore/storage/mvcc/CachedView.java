@@ -1,0 +1,82 @@
+package io.metastore.storage.mvcc;
+
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The published key space at one revision, as far as it is in memory. Lets an event loop serve a small range without a
+ * thread switch. Every method throws {@link WouldBlockException} instead of reading the engine.
+ *
+ * @param single the newest record of the requested key, for a single-key read
+ */
+record CachedView(MvccStore store, long revision, @Nullable Head single) implements HeadSource {
+    /** Larger range responses are built on the read pool. */
+    private static final int MAX_RANGE_BYTES = 256 << 10;
+
+    /** Returns null if the query needs the engine or is too large. */
+    static @Nullable RangeResult tryRead(MvccStore store, RangeQuery query, long current) {
+        long revision = query.revision() <= 0 ? current : query.revision();
+        if (query.range().isSingleKey()) {
+            Head newest = query.countOnly()
+                    ? null
+                    : store.keys().newestIfHot(query.range().start());
+            return newest == null || newest.modRevision() > revision
+                    ? null
+                    : new RangeReader(query, new CachedView(store, revision, newest), 0, Long.MAX_VALUE).read(current);
+        }
+        if (revision < current) {
+            return null; // The cost of counting at an old revision has no small bound.
+        }
+        long maxBytes = Math.min(MAX_RANGE_BYTES, store.config().maxReadBytes());
+        try {
+            return new RangeReader(query, new CachedView(store, revision, null), 0, maxBytes).read(current);
+        } catch (WouldBlockException | ResponseTooLargeException notHere) {
+            return null;
+        }
+    }
+
+    @Override
+    public @Nullable Head head(Key key) {
+        return Objects.requireNonNull(single).isTombstone() ? null : single;
+    }
+
+    @Override
+    public Heads heads(KeyRange range, boolean reverse) {
+        IndexCursor cursor = new IndexCursor(store, range, reverse, revision, false);
+        return () -> {
+            Head head = cursor.next();
+            requireUnchanged(cursor);
+            return head;
+        };
+    }
+
+    @Override
+    public long count(KeyRange range) {
+        return store.counts().count(range, revision, edge -> {
+            long count = 0;
+            IndexCursor cursor = new IndexCursor(store, edge, false, revision, false);
+            while (cursor.nextPage()) {
+                requireUnchanged(cursor);
+                count += cursor.page().size();
+            }
+            return count;
+        });
+    }
+
+    @Override
+    public Head slim(Head head) {
+        return head;
+    }
+
+    @Override
+    public void fill(List<Head> heads) {
+        store.values().fill(heads, false);
+    }
+
+    private static void requireUnchanged(IndexCursor cursor) {
+        if (cursor.pageChanged()) {
+            throw WouldBlockException.INSTANCE;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.metastore.storage.mvcc;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over the newest records of the keys in a range that are live or were deleted after a revision. Uses the
+ * {@link KeyIndex}, and skips intervals that {@link KeyCounts} knows to be empty. Holds no resources. Not thread-safe.
+ */
+final class IndexCursor {
+    /** Bounds the time of a read that may not wait. */
+    private static final int MAX_NON_BLOCKING_PAGES = 4;
+
+    private final MvccStore store;
+    private final boolean reverse;
+    private final long revision;
+    private final boolean mayWait;
+    private @Nullable KeyRange remaining;
+    private List<Head> records = List.of();
+    private int position;
+    private int pagesRead;
+    private boolean changed;
+
+    /** @param revision a published revision */
+    IndexCursor(MvccStore store, KeyRange range, boolean reverse, long revision, boolean mayWait) {
+        this.store = store;
+        this.remaining = range;
+        this.reverse = reverse;
+        this.revision = revision;
+        this.mayWait = mayWait;
+    }
+
+    /** The next record, or null at the end. It may be newer than the revision. */
+    @Nullable
+    Head next() {
+        while (position == records.size()) {
+            if (!nextPage()) {
+                return null;
+            }
+        }
+        position++;
+        return records.get(reverse ? records.size() - position : position - 1);
+    }
+
+    /** Advances by a whole page; false at the end. */
+    boolean nextPage() {
+        KeyRange range = remaining;
+        if (range == null || range.isEmpty()) {
+            return false;
+        }
+        if (!mayWait && pagesRead == MAX_NON_BLOCKING_PAGES) {
+            throw WouldBlockException.INSTANCE;
+        }
+        KeyIndex index = store.index();
+        boolean afterEmptyPage = pagesRead > 0 && records.isEmpty();
+        IndexPage page = afterEmptyPage ? null : index.find(range, reverse, revision, mayWait);
+        if (page == null) {
+            range = store.counts().skipEmpty(range, reverse, revision);
+            if (range.isEmpty()) {
+                remaining = null;
+                return false;
+            }
+            page = index.find(range, reverse, revision, mayWait);
+        }
+        if (page == null) {
+            if (!mayWait) {
+                throw WouldBlockException.INSTANCE;
+            }
+            page = index.load(range, reverse, revision);
+        }
+        records = page.records(range, revision);
+        changed = page.lastChange > revision;
+        position = 0;
+        pagesRead++;
+        Key end = page.range.end();
+        if (reverse) {
+            remaining = new KeyRange(range.start(), page.range.start());
+        } else {
+            remaining = end == null ? null : new KeyRange(end, range.end());
+        }
+        return true;
+    }
+
+    /** The records of the current page, in key order. */
+    List<Head> page() {
+        return records;
+    }
+
+    /** Whether a record of the current page may be newer than the revision. */
+    boolean pageChanged() {
+        return changed;
+    }
+}

@@ -1,0 +1,251 @@
+package io.metastore.storage.mvcc;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The newest record of every live key in one interval of the key space, and the interval's tombstones above
+ * {@link #floor}. Live and deleted keys are kept apart, so a read of the current revision never visits a deleted key.
+ * Immutable, except for the usage statistics.
+ */
+final class IndexPage {
+    /** A KeyValue up to this length stays in the index. Of a longer one the index keeps only the metadata. */
+    static final int MAX_INLINE_BYTES = 512;
+
+    static final Comparator<Head> BY_KEY = (a, b) -> a.key().compareTo(b.key());
+
+    private static final Head[] EMPTY = {};
+    private static final int PAGE_BYTES = 256;
+    private static final int HEAD_BYTES = 192;
+
+    final KeyRange range;
+    /** Both in key order. */
+    final Head[] live;
+
+    final Head[] deleted;
+    /** The oldest revision that the page can serve: tombstones at or below it may be missing. */
+    final long floor;
+    /** No record of the page is newer. */
+    final long lastChange;
+    /** No tombstone of the page is newer. */
+    final long lastDeletion;
+    /** Estimated heap size of the records. */
+    private final long recordBytes;
+
+    // Usage statistics, guarded by the lock of the KeyIndex.
+    boolean referenced;
+    long writesSinceRead;
+    /** Tombstones that loading the page again would have to skip. */
+    long omitted;
+
+    private IndexPage(
+            KeyRange range,
+            Head[] live,
+            Head[] deleted,
+            long floor,
+            long lastChange,
+            long lastDeletion,
+            long recordBytes) {
+        this.range = range;
+        this.live = live;
+        this.deleted = deleted;
+        this.floor = floor;
+        this.lastChange = lastChange;
+        this.lastDeletion = lastDeletion;
+        this.recordBytes = recordBytes;
+    }
+
+    static IndexPage of(KeyRange range, List<Head> live, List<Head> deleted, long floor) {
+        long lastChange = 0;
+        long lastDeletion = 0;
+        long bytes = 0;
+        for (Head head : live) {
+            lastChange = Math.max(lastChange, head.modRevision());
+            bytes += bytesOf(head);
+        }
+        for (Head head : deleted) {
+            lastDeletion = Math.max(lastDeletion, head.modRevision());
+            bytes += bytesOf(head);
+        }
+        return new IndexPage(
+                range,
+                live.toArray(EMPTY),
+                deleted.toArray(EMPTY),
+                floor,
+                Math.max(lastChange, lastDeletion),
+                lastDeletion,
+                bytes);
+    }
+
+    /** The form in which the index keeps a record. */
+    static Head indexed(Head head, History history) {
+        return head.isTombstone() || head.keyValueLength() > MAX_INLINE_BYTES ? head.slim(history) : head;
+    }
+
+    long bytes() {
+        Key end = range.end();
+        return PAGE_BYTES + recordBytes + range.start().length() + (end == null ? 0 : end.length());
+    }
+
+    int size() {
+        return live.length + deleted.length;
+    }
+
+    /** The live keys in {@code wanted} and the keys deleted after {@code revision}, in key order. */
+    List<Head> records(KeyRange wanted, long revision) {
+        List<Head> current = within(live, wanted);
+        if (lastDeletion <= revision) {
+            return current;
+        }
+        List<Head> all = new ArrayList<>();
+        int next = 0;
+        for (Head tombstone : within(deleted, wanted)) {
+            if (tombstone.modRevision() > revision) {
+                while (next < current.size() && BY_KEY.compare(current.get(next), tombstone) < 0) {
+                    all.add(current.get(next++));
+                }
+                all.add(tombstone);
+            }
+        }
+        all.addAll(current.subList(next, current.size()));
+        return all;
+    }
+
+    IndexPage withoutLargeValues(History history) {
+        List<Head> slim = new ArrayList<>(live.length);
+        for (Head head : live) {
+            slim.add(indexed(head, history));
+        }
+        return of(range, slim, Arrays.asList(deleted), floor).inherit(this);
+    }
+
+    /** Applies changes, which are in key order with at most one per key. */
+    IndexPage with(List<Head> changes) {
+        Edit newLive = new Edit(live, changes.size());
+        Edit newDeleted = new Edit(deleted, changes.size());
+        long changed = lastChange;
+        long deletion = lastDeletion;
+        long bytes = recordBytes;
+        for (Head change : changes) {
+            bytes += bytesOf(change) - newLive.remove(change) - newDeleted.remove(change);
+            changed = Math.max(changed, change.modRevision());
+            if (change.isTombstone()) {
+                deletion = Math.max(deletion, change.modRevision());
+                newDeleted.add(change);
+            } else {
+                newLive.add(change);
+            }
+        }
+        return new IndexPage(range, newLive.finish(), newDeleted.finish(), floor, changed, deletion, bytes)
+                .inherit(this);
+    }
+
+    /** Keeps at most {@code count} tombstones, the newest, and raises the floor. The page must have more than that. */
+    IndexPage withNewestTombstones(int count) {
+        long[] revisions =
+                Arrays.stream(deleted).mapToLong(Head::modRevision).sorted().toArray();
+        long cutoff = revisions[revisions.length - count - 1];
+        List<Head> kept = Arrays.stream(deleted)
+                .filter(head -> head.modRevision() > cutoff)
+                .toList();
+        IndexPage page =
+                of(range, Arrays.asList(live), kept, Math.max(floor, cutoff)).inherit(this);
+        page.omitted += deleted.length - kept.size();
+        return page;
+    }
+
+    IndexPage slice(KeyRange part) {
+        IndexPage page =
+                of(part, within(live, part), within(deleted, part), floor).inherit(this);
+        page.omitted /= 2;
+        return page;
+    }
+
+    /** Joins this page with the one that starts where it ends. */
+    IndexPage followedBy(IndexPage next) {
+        return new IndexPage(
+                        new KeyRange(range.start(), next.range.end()),
+                        concat(live, next.live),
+                        concat(deleted, next.deleted),
+                        Math.max(floor, next.floor),
+                        Math.max(lastChange, next.lastChange),
+                        Math.max(lastDeletion, next.lastDeletion),
+                        recordBytes + next.recordBytes)
+                .inherit(this)
+                .inherit(next);
+    }
+
+    private IndexPage inherit(IndexPage source) {
+        referenced |= source.referenced;
+        writesSinceRead = Math.max(writesSinceRead, source.writesSinceRead);
+        omitted += source.omitted;
+        return this;
+    }
+
+    private List<Head> within(Head[] heads, KeyRange wanted) {
+        Key end = wanted.end();
+        int from = wanted.start().compareTo(range.start()) <= 0 ? 0 : lowerBound(heads, 0, wanted.start());
+        int to = end == null || !range.endsAfter(end) ? heads.length : lowerBound(heads, from, end);
+        return Arrays.asList(heads).subList(from, to);
+    }
+
+    private static int lowerBound(Head[] heads, int from, Key key) {
+        int low = from;
+        int high = heads.length;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (heads[middle].key().compareTo(key) < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    private static Head[] concat(Head[] first, Head[] second) {
+        Head[] both = Arrays.copyOf(first, first.length + second.length);
+        System.arraycopy(second, 0, both, first.length, second.length);
+        return both;
+    }
+
+    private static int bytesOf(Head head) {
+        return HEAD_BYTES + head.key().length() + (head.isFull() ? head.keyValueLength() : 0);
+    }
+
+    /** Copies a sorted array while keys are removed and added in ascending order. */
+    private static final class Edit {
+        private final Head[] source;
+        private final Head[] target;
+        private int read;
+        private int written;
+
+        Edit(Head[] source, int additions) {
+            this.source = source;
+            this.target = new Head[source.length + additions];
+        }
+
+        /** Advances to the key of {@code change}, drops its old record if there is one, and returns the bytes freed. */
+        int remove(Head change) {
+            copyUpTo(lowerBound(source, read, change.key()));
+            return read < source.length && source[read].key().equals(change.key()) ? bytesOf(source[read++]) : 0;
+        }
+
+        void add(Head change) {
+            target[written++] = change;
+        }
+
+        Head[] finish() {
+            copyUpTo(source.length);
+            return written == target.length ? target : Arrays.copyOf(target, written);
+        }
+
+        private void copyUpTo(int end) {
+            System.arraycopy(source, read, target, written, end - read);
+            written += end - read;
+            read = end;
+        }
+    }
+}

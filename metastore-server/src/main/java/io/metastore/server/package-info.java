@@ -1,4 +1,6 @@
-/** The embedding API, the command-line entry point, and the start-up code that wires a member together. */
+/**
+ * The embedding API and the command-line entry point.
+ */
 @NullMarked
 package io.metastore.server;
 

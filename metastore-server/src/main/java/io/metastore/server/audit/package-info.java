@@ -1,4 +1,6 @@
-/** The audit log: who asked this member for what. Nothing here makes a request wait. */
+/**
+ * The audit log of client requests to this member. It never blocks a request.
+ */
 @NullMarked
 package io.metastore.server.audit;
 

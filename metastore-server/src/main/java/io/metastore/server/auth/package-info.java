@@ -1,4 +1,6 @@
-/** Who somebody is: passwords and tokens. What he may do is the state's to say. */
+/**
+ * Authentication with passwords and tokens. Permissions are part of the replicated state.
+ */
 @NullMarked
 package io.metastore.server.auth;
 

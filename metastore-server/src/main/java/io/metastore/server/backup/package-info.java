@@ -1,4 +1,7 @@
-/** Snapshots as files: what is in one, and a member's directory made of one. All but saving one works without a running member. */
+/**
+ * The {@code snapshot} subcommand, which saves, inspects and restores snapshot files. Only saving
+ * needs a running member.
+ */
 @NullMarked
 package io.metastore.server.backup;
 

@@ -1,4 +1,6 @@
-/** Compacts by itself, by time or by revision. */
+/**
+ * Automatic compaction, in periodic or revision mode.
+ */
 @NullMarked
 package io.metastore.server.compaction;
 

@@ -1,4 +1,6 @@
-/** Compares what members hold, and accuses who differs. */
+/**
+ * Corruption detection: compares the members' KV hashes and raises the CORRUPT alarm on a mismatch.
+ */
 @NullMarked
 package io.metastore.server.corruption;
 

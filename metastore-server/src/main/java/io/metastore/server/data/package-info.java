@@ -1,4 +1,6 @@
-/** What a member keeps on its disk besides state and log, and how much room is left there. */
+/**
+ * The data directory, its metadata files, and disk space checks.
+ */
 @NullMarked
 package io.metastore.server.data;
 

@@ -1,4 +1,6 @@
-/** Files that are written line by line for operators to read. */
+/**
+ * Line-oriented log files for operators.
+ */
 @NullMarked
 package io.metastore.server.files;
 

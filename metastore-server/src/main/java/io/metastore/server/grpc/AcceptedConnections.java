@@ -10,8 +10,9 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connections that listening sockets have accepted, so that all can be cut at a stop. What clients then still wait for fails
- * as unavailable, which they try elsewhere; gRPC's own way would end those calls as cancelled, which they do not.
+ * Tracks accepted connections so that shutdown can close them abruptly. Pending calls then fail
+ * with UNAVAILABLE, which clients retry on another member. gRPC's own shutdown would fail them with
+ * CANCELLED, which clients do not retry.
  */
 @Sharable
 final class AcceptedConnections extends ChannelInboundHandlerAdapter {
@@ -23,14 +24,16 @@ final class AcceptedConnections extends ChannelInboundHandlerAdapter {
         listener.fireChannelRead(accepted);
     }
 
-    /** Returns when all are closed, or after a second. */
+    /**
+     * Closes all connections and waits up to one second for that.
+     */
     void cut() {
         for (Channel connection : open) {
             ChannelHandlerContext outermost = connection.pipeline().firstContext();
             if (outermost == null) {
                 connection.close();
             } else {
-                // Skips gRPC's handlers, which would announce the end and wait for calls to finish.
+                // Bypasses gRPC's handlers, which would send GOAWAY and wait for calls to finish.
                 outermost.close();
             }
         }

@@ -45,22 +45,25 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens for clients: gRPC, and plain HTTP on the same ports, on event loops of its own; and in process.
- *
+ * Serves clients in process and over the network. gRPC and plain HTTP share the same ports and
+ * dedicated event loops.
  * <p>Handlers run directly on the event loop of their connection and must not block it.
  */
 public final class GrpcServer implements AutoCloseable {
     private static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
     private static final int MAX_METADATA_BYTES = 16 << 10;
     /**
-     * A client that gives up calls resets their streams, some hundred a second of them under load, and etcd bears it. A flood
-     * has a hundred times that.
+     * Under load a client that cancels calls resets a few hundred streams per second, which etcd
+     * tolerates. A reset flood is a hundred times faster.
      */
     private static final int MAX_RESETS_PER_WINDOW = 20_000;
 
     private static final int RESET_WINDOW_SECONDS = 30;
     private static final int MAX_CALLS_PER_CONNECTION = Integer.MAX_VALUE;
-    /** Compressed requests are read; answers do not tell so, as etcd's do not: it would be one more header for each. */
+    /**
+     * Compressed requests are accepted. As in etcd, responses do not advertise this, which saves a
+     * header on each.
+     */
     private static final DecompressorRegistry DECOMPRESSORS =
             DecompressorRegistry.getDefaultInstance().with(new Codec.Gzip(), false);
 
@@ -87,11 +90,11 @@ public final class GrpcServer implements AutoCloseable {
     }
 
     /**
-     * What a server is made of.
-     *
-     * @param maxConnections open at a time, of all listeners together; further ones wait
-     * @param maxConnectionsPerAddress of those; further ones are closed
-     * @param requestBytes for requests until their calls have ended, of all connections together
+     * The server's settings.
+     * @param maxConnections limit on open connections across all listeners; further connections
+     * wait
+     * @param maxConnectionsPerAddress limit per client address; further connections are closed
+     * @param requestBytes memory limit for the requests of in-flight calls, across all connections
      */
     public record Settings(
             String threadPrefix,
@@ -105,7 +108,10 @@ public final class GrpcServer implements AutoCloseable {
             long maxConcurrentStreams,
             KeepAlive keepAlive,
             boolean reusePort) {
-        /** For ports of their own for metrics, as few ask there: other listeners, fewer connections, and one event loop. */
+        /**
+         * Settings for dedicated metrics ports, which see little traffic: fewer connections and one
+         * event loop.
+         */
         public Settings ofMetrics(List<Listener> listeners) {
             return new Settings(
                     threadPrefix + "metrics-",
@@ -123,18 +129,16 @@ public final class GrpcServer implements AutoCloseable {
     }
 
     /**
-     * What is served beside gRPC.
-     *
-     * @param tls null if no listener has it
-     * @param http for listeners of clients
-     * @param metrics for listeners of metrics
+     * The protocols served besides gRPC.
+     * @param tls null if no listener uses TLS
+     * @param http the HTTP handler of client listeners
+     * @param metrics the HTTP handler of metrics listeners
      */
     public record Front(@Nullable ServerTls tls, ProtocolDetector.Http http, ProtocolDetector.Http metrics) {}
 
     /**
      * Binds and serves.
-     *
-     * @param services none where all listeners are for HTTP; then nothing is served in process
+     * @param services empty if all listeners are HTTP-only; then nothing is served in process
      * @param failed whether the member has had a fatal error; from then on all input is rejected
      * @throws IOException if an address cannot be bound; nothing is left open then
      */
@@ -202,8 +206,8 @@ public final class GrpcServer implements AutoCloseable {
                 .bossEventLoopGroup(sockets.acceptLoop)
                 .workerEventLoopGroup(sockets.loops)
                 .channelFactory(sockets.channels(socket))
-                // ProtocolDetector has deadlines of its own; a connection that turns out to be HTTP never is ready for
-                // gRPC.
+                // ProtocolDetector has its own timeouts, and an HTTP connection never completes
+                // gRPC's handshake.
                 .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
                 .directExecutor()
                 .decompressorRegistry(DECOMPRESSORS)
@@ -216,7 +220,8 @@ public final class GrpcServer implements AutoCloseable {
                 .maxConcurrentCallsPerConnection(
                         (int) Math.min(settings.maxConcurrentStreams(), MAX_CALLS_PER_CONNECTION))
                 .maxRstFramesPerWindow(MAX_RESETS_PER_WINDOW, RESET_WINDOW_SECONDS)
-                // Go clients ping every 10 s and more; grpc-java's own default of five minutes would send them away.
+                // Go clients ping as often as every 10 s; grpc-java's default minimum of five
+                // minutes would disconnect them.
                 .permitKeepAliveTime(settings.keepAlive().minTime().toNanos(), TimeUnit.NANOSECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .keepAliveTime(nanosOrNever(settings.keepAlive().interval()), TimeUnit.NANOSECONDS)
@@ -233,7 +238,9 @@ public final class GrpcServer implements AutoCloseable {
         return builder.build();
     }
 
-    /** gRPC takes a time of years for never. */
+    /**
+     * gRPC treats a duration of years as disabled.
+     */
     private static long nanosOrNever(Duration time) {
         return time.isZero() ? Long.MAX_VALUE : time.toNanos();
     }
@@ -260,7 +267,7 @@ public final class GrpcServer implements AutoCloseable {
                 });
         if (socket.isPort()) {
             bootstrap.childOption(ChannelOption.TCP_NODELAY, true);
-            // As gRPC does on its ports: a watch without events would never find out that its client is gone.
+            // As on gRPC's ports: otherwise an idle watch would never detect a dead client.
             bootstrap.childOption(ChannelOption.SO_KEEPALIVE, true);
         }
         socket.probes().forEach(bootstrap::childOption);
@@ -274,7 +281,9 @@ public final class GrpcServer implements AutoCloseable {
         return bound.channel();
     }
 
-    /** What all sockets that listen share. */
+    /**
+     * State shared by all listening sockets.
+     */
     private record Sockets(
             EventLoopGroup acceptLoop,
             EventLoopGroup loops,
@@ -306,12 +315,17 @@ public final class GrpcServer implements AutoCloseable {
         return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), factory);
     }
 
-    /** Where clients reach this server, with the ports that were really bound: of ports, and of Unix domain sockets. */
+    /**
+     * The bound TCP and Unix domain socket addresses, with the actual port numbers.
+     */
     public List<SocketAddress> addresses() {
         return addresses;
     }
 
-    /** Stops accepting, ends what is running after a short grace, and frees ports and threads. */
+    /**
+     * Stops accepting, aborts in-flight calls after a short grace period, and releases ports and
+     * threads.
+     */
     @Override
     public void close() {
         httpPorts.forEach(port -> port.close().awaitUninterruptibly());

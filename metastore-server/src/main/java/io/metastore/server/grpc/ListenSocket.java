@@ -22,13 +22,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to listen on, in netty's terms: a port, or a file that is a Unix domain socket.
- *
- * @param file null for a port
- * @param channels makes the channel that listens, and removes the file when it is closed
+ * A TCP port or Unix domain socket to listen on, in Netty's types.
+ * @param file null for a TCP port
+ * @param channels creates the listening channel, which deletes the socket file when closed
  */
 record ListenSocket(SocketAddress address, @Nullable Path file, ChannelFactory<ServerChannel> channels, boolean epoll) {
-    /** As long as etcd waits (client/pkg/transport/keepalive_listener.go). */
+    /**
+     * etcd's TCP keep-alive period (client/pkg/transport/keepalive_listener.go).
+     */
     private static final int PROBE_SECONDS = 30;
 
     static ListenSocket of(SocketAddress address, boolean epoll) {
@@ -54,8 +55,8 @@ record ListenSocket(SocketAddress address, @Nullable Path file, ChannelFactory<S
     }
 
     /**
-     * Options of a connection by which the system soon finds out that the client is gone without a word; Linux would by itself
-     * begin to ask after two hours. None for a file, whose other end cannot vanish.
+     * TCP keep-alive options that detect a dead client quickly; by default Linux starts probing
+     * after two hours. Empty for a Unix domain socket, whose peer cannot vanish silently.
      */
     Map<ChannelOption<Integer>, Integer> probes() {
         return epoll && isPort()
@@ -65,16 +66,17 @@ record ListenSocket(SocketAddress address, @Nullable Path file, ChannelFactory<S
                 : Map.of();
     }
 
-    /** What was really bound, in the JDK's terms. */
+    /**
+     * Converts the bound address to the JDK's type.
+     */
     SocketAddress bound(SocketAddress listening) {
         return file == null ? listening : UnixDomainSocketAddress.of(file);
     }
 
     /**
-     * Removes the socket that a process has left behind; without effect for a port (etcd: client/pkg/transport/unix_listener.go,
-     * which removes whatever is there).
-     *
-     * @throws IOException if the file is something else
+     * Deletes a stale socket file; does nothing for a TCP port (etcd:
+     * client/pkg/transport/unix_listener.go, which deletes any kind of file).
+     * @throws IOException if the file is not a socket
      */
     void free() throws IOException {
         if (file != null && socketExists(file)) {
@@ -93,7 +95,7 @@ record ListenSocket(SocketAddress address, @Nullable Path file, ChannelFactory<S
         }
         if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                 .isOther()) {
-            throw new IOException("cannot listen on %s: it is there, and not a socket".formatted(file));
+            throw new IOException("cannot listen on %s: the file exists and is not a socket".formatted(file));
         }
         return true;
     }

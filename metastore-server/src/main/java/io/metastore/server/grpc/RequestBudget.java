@@ -9,11 +9,14 @@ import io.metastore.api.EtcdError;
 import io.metastore.server.transport.AddressBudget;
 
 /**
- * Memory for requests, from their first bytes until their calls have ended, of all connections together: gRPC takes in what is
- * sent of a message, of any number of calls, and whoever sends it may take his time. What does not fit is refused. Any thread.
+ * Limits the memory of requests across all connections, from their first byte until their call
+ * closes. gRPC buffers partial messages for any number of calls, and senders may be arbitrarily
+ * slow. Requests over the limit are rejected. Thread-safe.
  */
 final class RequestBudget extends ServerStreamTracer.Factory {
-    /** What is smaller is not counted. */
+    /**
+     * Smaller requests are not counted.
+     */
     private static final int LEAST_BYTES = 4 << 10;
 
     private final AddressBudget budget;
@@ -27,7 +30,9 @@ final class RequestBudget extends ServerStreamTracer.Factory {
         return new Call();
     }
 
-    /** What one call holds. Confined to its connection's event loop. */
+    /**
+     * The memory reserved by one call. Confined to its connection's event loop.
+     */
     private final class Call extends ServerStreamTracer {
         private Attributes connection = Attributes.EMPTY;
         private boolean takesOneRequest;
@@ -39,19 +44,27 @@ final class RequestBudget extends ServerStreamTracer.Factory {
             takesOneRequest = call.getMethodDescriptor().getType().clientSendsOneMessage();
         }
 
-        /** More of a message has come. What is thrown here ends the call, as where gRPC finds a message too large. */
+        /**
+         * More bytes of a message have arrived. An exception here closes the call, like gRPC's own
+         * size check.
+         */
         @Override
         public void inboundWireSize(long more) {
             hold(bytes + more);
         }
 
-        /** A message is whole: what came of it is let go of as it is read. */
+        /**
+         * The message is complete. Its wire buffers are released as it is parsed.
+         */
         @Override
         public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
             hold(0);
         }
 
-        /** It is read, and perhaps unpacked. A method that takes many requests is soon done with each. */
+        /**
+         * The message has been read and, if needed, decompressed. Client-streaming methods hold
+         * each request only briefly.
+         */
         @Override
         public void inboundUncompressedSize(long more) {
             if (takesOneRequest) {

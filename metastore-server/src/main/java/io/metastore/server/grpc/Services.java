@@ -55,25 +55,25 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that is served over gRPC, put together. */
+/**
+ * Assembles all gRPC services and their interceptors.
+ */
 public final class Services {
     private Services() {}
 
     /**
-     * Who does what must not be done on event loops.
-     *
-     * @param readers runs reads that may touch the disk, and helps with snapshots
-     * @param urgentReaders runs reads that must not wait behind large ones
-     * @param admin runs what takes long: hashes, snapshots
-     * @param defrag runs defragmentations, behind which nothing else is to wait
+     * Executors for work that must not run on event loops.
+     * @param readers runs reads that may touch the disk, and helps to hash snapshots
+     * @param urgentReaders runs reads that must not queue behind large ones
+     * @param admin runs long operations: hashes and snapshots
+     * @param defrag runs defragmentation, so that it delays nothing else
      */
     public record Pools(Executor readers, Executor urgentReaders, Executor admin, Executor defrag) {}
 
     /**
-     * Who is told of calls.
-     *
-     * @param audit null if there is none
-     * @param traffic null if requests are not sampled
+     * The components that record calls.
+     * @param audit null if auditing is disabled
+     * @param traffic null if sampling is disabled
      */
     public record Observers(
             CallMetrics calls,
@@ -83,14 +83,14 @@ public final class Services {
             @Nullable Traffic traffic) {}
 
     /**
-     * What services are made of.
-     *
-     * @param expiry knows the order in which leases end
-     * @param random source of lease ids and keys of hashes; must not be guessed by its earlier ones
-     * @param self the way to this member's own services, for those that are made of others
-     * @param learner whether this member is one
-     * @param leader ends streams that need a leader when there is none
-     * @param answerBytes for large answers of KV that clients have yet to read, and as much again for the others
+     * The dependencies of the services.
+     * @param expiry orders leases by expiry time
+     * @param random source of lease IDs and hash keys; must be unpredictable
+     * @param self channel to this member, for services built on other services
+     * @param learner whether this member is a learner
+     * @param leader closes require-leader streams when there is no leader
+     * @param answerBytes memory limit for large KV responses that clients have not read yet;
+     * smaller responses have a separate, equal limit
      */
     public record Parts(
             ServerConfig config,
@@ -115,8 +115,7 @@ public final class Services {
 
     /**
      * The definitions of all services.
-     *
-     * @param others services that are made elsewhere
+     * @param others services created by the caller
      */
     public static List<ServerServiceDefinition> of(Parts parts, List<ServerServiceDefinition> others) {
         CallMetrics calls = parts.observers().calls();
@@ -251,7 +250,9 @@ public final class Services {
                 parts.headers()));
     }
 
-    /** A method without an access rule fails the start, and not its first caller. */
+    /**
+     * A method without an access rule fails at start-up instead of on its first call.
+     */
     private static void requireRules(ServerServiceDefinition service) {
         service.getMethods().forEach(method -> {
             var unused = AccessRule.of(method.getMethodDescriptor().getFullMethodName());
@@ -263,7 +264,10 @@ public final class Services {
         return config.maxRequestBytes() + (512 << 10);
     }
 
-    /** What the transport lets through, so that the refusal of what is larger can carry etcd's text. */
+    /**
+     * The transport's limit is higher than ours, so that we can reject oversized messages with
+     * etcd's text.
+     */
     public static int transportLimitBytes(ServerConfig config) {
         return Math.max(maxMessageBytes(config), (int) Math.min(4L * config.maxRequestBytes(), 64 << 20));
     }

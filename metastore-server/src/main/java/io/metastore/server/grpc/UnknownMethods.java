@@ -17,7 +17,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses calls of what is not served with the words that etcd's clients know from grpc-go. */
+/**
+ * Rejects calls of unknown methods with grpc-go's messages, which etcd clients expect.
+ */
 final class UnknownMethods extends HandlerRegistry {
     private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override

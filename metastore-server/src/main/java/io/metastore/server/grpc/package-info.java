@@ -1,4 +1,6 @@
-/** etcd's services over gRPC, and what is checked before them. */
+/**
+ * The gRPC server and the assembly of etcd's services, which live in the subpackages.
+ */
 @NullMarked
 package io.metastore.server.grpc;
 

@@ -1,4 +1,6 @@
-/** What is asked over HTTP besides the gateway: health, metrics, version and statistics. */
+/**
+ * The HTTP endpoints other than the gateway: health, metrics, version and statistics.
+ */
 @NullMarked
 package io.metastore.server.http;
 

@@ -1,4 +1,6 @@
-/** Lease time on the leader: who is renewed, and who has come to an end. */
+/**
+ * Lease renewal and expiry, which the leader tracks.
+ */
 @NullMarked
 package io.metastore.server.lease;
 

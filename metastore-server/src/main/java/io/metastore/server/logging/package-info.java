@@ -1,4 +1,6 @@
-/** The log of the process, in etcd's form. Embedded members leave it to their program. */
+/**
+ * Process logging in etcd's format. Embedded members use the host application's logging.
+ */
 @NullMarked
 package io.metastore.server.logging;
 

@@ -1,4 +1,6 @@
-/** What the process tells its service manager. */
+/**
+ * Notifications to systemd.
+ */
 @NullMarked
 package io.metastore.server.systemd;
 

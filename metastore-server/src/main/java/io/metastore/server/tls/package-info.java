@@ -1,4 +1,6 @@
-/** TLS on client and peer ports: certificates from files that may change, and what the certificate of who calls has to be. */
+/**
+ * TLS for client and peer ports: certificate loading, reloading and client certificate checks.
+ */
 @NullMarked
 package io.metastore.server.tls;
 

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memory that clients share. Those of one address have no more than is left for all others, so that nobody takes all the room; who
- * is alone has half of it. All who come by a Unix domain socket have one address. Any thread.
+ * A memory budget shared by clients. One address may hold no more than remains free for the others,
+ * so at most half. All Unix domain socket clients count as one address. Thread-safe.
  */
 public final class AddressBudget {
     private final long maxBytes;
@@ -21,7 +21,9 @@ public final class AddressBudget {
         this.maxBytes = maxBytes;
     }
 
-    /** False if they do not fit; nothing is taken then. */
+    /**
+     * Reserves the bytes, or returns false and reserves nothing.
+     */
     public boolean take(@Nullable SocketAddress client, long bytes) {
         long all = held.addAndGet(bytes);
         long its = heldByAddress.merge(addressOf(client), bytes, Long::sum);
@@ -32,7 +34,9 @@ public final class AddressBudget {
         return false;
     }
 
-    /** Gives back what was taken for this client. */
+    /**
+     * Releases bytes reserved for this client.
+     */
     public void give(@Nullable SocketAddress client, long bytes) {
         Object address = addressOf(client);
         held.addAndGet(-bytes);

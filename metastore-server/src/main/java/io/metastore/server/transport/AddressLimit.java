@@ -11,10 +11,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Bounds how many connections one address has open at a time, so that no one machine takes all that {@link ConnectionLimit} allows.
- * One more is closed as soon as it is accepted: to let it wait would let all behind it wait.
- *
- * <p>The sockets in whose pipelines it is share one event loop, which accepts; connections end on any thread.
+ * Limits open connections per address, so that one host cannot exhaust the {@link ConnectionLimit}.
+ * An excess connection is accepted and closed, because leaving it in the backlog would block those
+ * after it.
+ * <p>All listening sockets that use this handler share one event loop. Connections close on any
+ * thread.
  */
 @Sharable
 public final class AddressLimit extends ChannelInboundHandlerAdapter {
@@ -28,8 +29,8 @@ public final class AddressLimit extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Whether what comes from this address may be held against it. Not so 127.0.0.1 and ::1: they stand for all programs of this
-     * machine, and for all clients of a proxy on it.
+     * Whether per-address limits apply. 127.0.0.1 and ::1 are exempt, because they represent all
+     * local processes and all clients of a local proxy.
      */
     public static boolean isAccountable(InetAddress address) {
         return !address.equals(NetUtil.LOCALHOST4) && !address.equals(NetUtil.LOCALHOST6);
@@ -43,7 +44,7 @@ public final class AddressLimit extends ChannelInboundHandlerAdapter {
             if (open.getOrDefault(address, 0) >= most) {
                 rejected.rejected(
                         connection, null, "its address has " + most + " connections (--max-connections-per-address)");
-                connection.unsafe().closeForcibly(); // it has no event loop yet, which would close it
+                connection.unsafe().closeForcibly(); // it is not registered with an event loop yet
                 return;
             }
             open.merge(address, 1, Integer::sum);

@@ -11,28 +11,39 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The allocator of one connection. Buffers come from the one that the connection had before, and one of them can be made
- * larger than it is asked for: gRPC asks for exactly what a message takes, and leaves no room for others behind it.
- *
- * <p>Short messages and what surrounds them are on the heap. {@link WriteCoalescingHandler} copies them soon after, and such garbage
- * costs less than taking some bytes from a pool and giving them back. Those for a client that does not read stay, though.
- * Beyond some of them, messages are outside the heap, where a call that finds no room ends alone.
+ * The allocator of one connection. It delegates to the original allocator and can enlarge one
+ * buffer on request, because gRPC allocates exactly a message's size and leaves no space to append
+ * others.
+ * <p>Short messages and their framing use the heap: {@link WriteCoalescingHandler} soon copies
+ * them, and the garbage is cheaper than pooling. They accumulate if the client stalls, so above a
+ * limit messages use direct memory, where a failed allocation fails only one call.
  */
 public final class ConnectionBuffers extends AbstractByteBufAllocator {
-    /** In the attributes of calls that came over a socket. */
+    /**
+     * Set in the attributes of calls that came over a socket.
+     */
     public static final Attributes.Key<ConnectionBuffers> OF_CONNECTION = Attributes.Key.create("metastore-buffers");
 
-    /** Most header blocks are shorter; one that is not grows. */
+    /**
+     * Fits most header blocks. The buffer grows for larger ones.
+     */
     private static final int HEADER_BLOCK_BYTES = 64;
-    /** Of the short messages that have yet to leave, so much is on the heap: mostly all that one turn answers. */
+    /**
+     * The heap limit for unsent short messages. It usually covers the responses of one event loop
+     * iteration.
+     */
     static final int MAX_SHORT_BYTES = 128 << 10;
 
     private final ByteBufAllocator buffers;
     private final AtomicInteger shortBytes = new AtomicInteger();
-    /** Any thread may see it, also when it is over; only its owner makes use of it. */
+    /**
+     * Any thread may read this, possibly stale; only the owning thread uses it.
+     */
     private @Nullable Room next;
 
-    /** A buffer that is to be larger than it is asked for. Belongs to the thread that wants it. */
+    /**
+     * A request for an enlarged buffer. Confined to the requesting thread.
+     */
     public static final class Room {
         private final Thread owner = Thread.currentThread();
         private final int askedBytes;
@@ -44,7 +55,9 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
             this.bytes = bytes;
         }
 
-        /** The buffer, which belongs to whoever asked for it; null if nobody has. */
+        /**
+         * The buffer, owned by the code that allocated it; null if not allocated yet.
+         */
         public @Nullable ByteBuf buffer() {
             return buffer;
         }
@@ -69,11 +82,13 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
     }
 
     private ConnectionBuffers(ByteBufAllocator buffers) {
-        super(PooledByteBufAllocator.defaultPreferDirect()); // as gRPC's
+        super(PooledByteBufAllocator.defaultPreferDirect()); // like gRPC's allocator
         this.buffers = buffers;
     }
 
-    /** For what is allocated from now on; gRPC keeps the allocator that it finds when a call begins. */
+    /**
+     * Applies to future allocations. gRPC captures the allocator when a call starts.
+     */
     static ConnectionBuffers install(Channel channel) {
         ConnectionBuffers installed = new ConnectionBuffers(channel.alloc());
         channel.config().setAllocator(installed);
@@ -87,18 +102,24 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
         return room;
     }
 
-    /** From now on all buffers are as they are asked for. */
+    /**
+     * Cancels a pending {@link #widenNext}.
+     */
     public void widenNone() {
         next = null;
     }
 
-    /** As HTTP/2's codec asks for a header block. */
+    /**
+     * The HTTP/2 codec calls this for a header block.
+     */
     @Override
     public ByteBuf buffer() {
         return new UnpooledHeapByteBuf(this, HEADER_BLOCK_BYTES, Integer.MAX_VALUE);
     }
 
-    /** As it asks for the head of a frame. */
+    /**
+     * The HTTP/2 codec calls this for a frame header.
+     */
     @Override
     public ByteBuf buffer(int initialCapacity) {
         return initialCapacity < HEADER_BLOCK_BYTES
@@ -106,7 +127,9 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
                 : super.buffer(initialCapacity);
     }
 
-    /** As gRPC asks for that of a message. */
+    /**
+     * gRPC calls this for a message.
+     */
     @Override
     public ByteBuf buffer(int initialCapacity, int maxCapacity) {
         Room room = next;

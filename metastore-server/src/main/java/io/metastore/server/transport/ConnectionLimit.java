@@ -14,12 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds how many connections are open at a time, of all listening sockets together in whose pipelines it is. When there are as
- * many, none is accepted until one ends: who comes then waits in the system's queue, where he takes no file descriptor (etcd:
- * client/pkg/transport/limit_listen.go).
- *
- * <p>The sockets share one event loop, which accepts; connections end on any thread. Where several sockets begin to accept
- * again at the same time, each may take one.
+ * Limits the open connections of all listening sockets that use this handler. At the limit,
+ * accepting pauses until a connection closes. New clients wait in the kernel's backlog, where they
+ * use no file descriptor (etcd: client/pkg/transport/limit_listen.go).
+ * <p>The sockets share one event loop; connections close on any thread. When several sockets resume
+ * at once, each may accept one connection.
  */
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
@@ -30,7 +29,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private final ChannelGroup sockets = new DefaultChannelGroup("listening", ImmediateEventExecutor.INSTANCE);
     private final ChannelFutureListener onEnd = closed -> ended();
 
-    /** When the log may have its next line, since anybody can bring them about. The sockets' event loop. */
+    /**
+     * Rate-limits the warning, which any client can trigger. Confined to the sockets' event loop.
+     */
     private long nextLineNanos = System.nanoTime();
 
     private final Object lock = new Object();
@@ -56,7 +57,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         socket.fireChannelRead(accepted);
     }
 
-    /** Counts one more, and says whether there is room for no other. */
+    /**
+     * Counts a new connection and returns whether the limit is reached.
+     */
     private boolean fillsUp() {
         synchronized (lock) {
             open++;
@@ -77,7 +80,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Under the lock, so that the last word is that of the last change. */
+    /**
+     * Called under the lock, so that the latest change wins.
+     */
     private void accept(boolean further) {
         for (Channel socket : sockets) {
             socket.config().setAutoRead(further);
@@ -89,7 +94,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         if (now - nextLineNanos >= 0) {
             nextLineNanos = now + PAUSE_NANOS;
             LOG.warn(
-                    "too many connections, further ones wait until others end address={} open={}",
+                    "too many connections, new ones wait until others close address={} open={}",
                     socket.localAddress(),
                     most);
         }

@@ -7,18 +7,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How many connections of one kind may be open at a time, in sixteenths of the file descriptors that are free when its sockets
- * begin to listen. A quarter is left for files: a member that cannot open one of its log or state cannot go on (etcd:
- * server/embed/etcd.go, reservedInternalFDNum).
+ * The connection limit for each kind of listener, in sixteenths of the file descriptors that are
+ * free when it starts. A quarter is reserved for files, because failing to open a log or state file
+ * is fatal (etcd: server/embed/etcd.go, reservedInternalFDNum).
  */
 public enum FileDescriptorQuota {
     CLIENTS(10),
-    /** At ports of their own for metrics, so that those answer when clients have taken all of theirs. */
+    /**
+     * Dedicated metrics ports, which must respond even when clients have exhausted their quota.
+     */
     METRICS(1),
     PEERS(1);
 
     private static final int PARTS = 16;
-    /** However few are free, as where many members run in one program: they have to reach each other all the same. */
+    /**
+     * Members must reach each other even if few descriptors are free, as when many run in one
+     * process.
+     */
     private static final int LEAST = 32;
 
     private static final Path OPEN = Path.of("/proc/self/fd");
@@ -31,7 +36,10 @@ public enum FileDescriptorQuota {
         this.parts = parts;
     }
 
-    /** Of what this process has free now, at least 32; without a bound where the system does not tell. */
+    /**
+     * This share of the currently free descriptors, at least 32. Unlimited if the OS does not
+     * report them.
+     */
     public int connections() {
         return of(freeDescriptors());
     }
@@ -40,7 +48,9 @@ public enum FileDescriptorQuota {
         return (int) Math.max(LEAST, Math.min(Integer.MAX_VALUE, freeDescriptors / PARTS * parts));
     }
 
-    /** Not asked of the JVM's management, which a start need not wait for. */
+    /**
+     * Avoids the JVM's management beans, which would slow start-up.
+     */
     private static long freeDescriptors() {
         String[] open = OPEN.toFile().list();
         if (open == null) {

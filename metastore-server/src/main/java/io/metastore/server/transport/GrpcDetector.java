@@ -10,8 +10,9 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 
 /**
- * Looks into the first request of an HTTP/2 connection whether it is gRPC's. Consumes nothing: whoever serves the connection
- * reads the same bytes. One client speaks one of both, so the first request stands for all (in etcd each is asked).
+ * Detects whether the first request of an HTTP/2 connection is gRPC. It consumes no bytes, so the
+ * chosen handler reads them again. A client uses one protocol, so the first request decides for the
+ * connection (etcd decides per request).
  */
 final class GrpcDetector {
     private static final int PREFACE_BYTES = 24;
@@ -27,12 +28,16 @@ final class GrpcDetector {
         MALFORMED
     }
 
-    /** A frame that says nothing but that an HTTP/2 server is there. */
+    /**
+     * An empty SETTINGS frame, which only announces an HTTP/2 server.
+     */
     static ByteBuf emptySettings() {
         return Unpooled.wrappedBuffer(new byte[] {0, 0, 0, Http2FrameTypes.SETTINGS, 0, 0, 0, 0, 0});
     }
 
-    /** What all bytes since the connection's first tell. */
+    /**
+     * Classifies the connection from all bytes received so far.
+     */
     Verdict read(ByteBuf bytes) {
         ByteBuf rest = bytes.duplicate();
         if (rest.readableBytes() < PREFACE_BYTES) {

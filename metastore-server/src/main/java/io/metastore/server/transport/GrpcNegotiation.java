@@ -13,9 +13,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets gRPC have those connections that turn out to be its. The interface is the one by which gRPC's own modules bring their
- * ways of securing connections; it is not promised to stay, and nothing else lets a port be shared without pretending to
- * gRPC that it has a connection.
+ * Hands connections detected as gRPC to grpc-java. It uses the internal interface of gRPC's own
+ * transport security modules. That interface is unstable, but it is the only way to share a port
+ * without faking a connection.
  */
 public final class GrpcNegotiation implements InternalProtocolNegotiator.ProtocolNegotiator {
     /** The common name of a client's verified certificate. */
@@ -24,12 +24,17 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
     private final ProtocolDetector.Offer offer;
     private final @Nullable AddressBudget calls;
 
-    /** For connections whose calls are bounded otherwise. */
+    /**
+     * For connections whose calls are limited elsewhere.
+     */
     public GrpcNegotiation(ProtocolDetector.Offer offer) {
         this(offer, null);
     }
 
-    /** @param calls memory for the open calls of all connections; a connection whose calls find no room in it is closed */
+    /**
+     * @param calls the memory budget for open calls on all connections; a connection that exceeds
+     * it is closed
+     */
     public GrpcNegotiation(ProtocolDetector.Offer offer, @Nullable AddressBudget calls) {
         this.offer = offer;
         this.calls = calls;

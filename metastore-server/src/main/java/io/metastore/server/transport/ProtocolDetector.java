@@ -17,14 +17,14 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides by the first bytes of a connection who serves it: a TLS handshake first, then gRPC for HTTP/2, and the plain HTTP
- * endpoints for HTTP/1.1 and for what comes by HTTP/2 and TLS without being gRPC (etcd: server/embed/serve.go).
- *
- * <p>States: FRESH; then SECURING while hands are shaken, CHECKING while names are looked up, and SECURED after that, if the
- * first byte begins a handshake; then DECIDED, and the handler is gone. What is not served on its socket is REFUSED: closed, and
- * nothing that it sends is looked at any more. FRESH, CHECKING and SECURED end by a deadline, SECURING by that of the handshake.
- * Who has begun HTTP/2 by then and asked for nothing is left to gRPC, whose clients connect ahead of their first call. Confined
- * to the connection's event loop.
+ * Routes a connection by its first bytes. After an optional TLS handshake, HTTP/2 goes to gRPC.
+ * HTTP/1.1, and non-gRPC HTTP/2 over TLS, go to the HTTP endpoints (etcd: server/embed/serve.go).
+ * <p>A connection starts FRESH. With TLS it passes SECURING (handshake), CHECKING (name lookups)
+ * and SECURED. At DECIDED this handler is removed. A protocol that the socket does not serve is
+ * REFUSED: the connection is closed and further input ignored.
+ * <p>FRESH, CHECKING and SECURED have a timeout, and SECURING has the handshake timeout. An HTTP/2
+ * connection that times out without a request goes to gRPC, whose clients connect before their
+ * first call. Confined to the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
@@ -54,12 +54,11 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private @Nullable ScheduledFuture<?> deadline;
 
     /**
-     * What a socket serves besides gRPC.
-     *
-     * @param plain whether a connection may go without TLS
-     * @param tls null if none may have it
+     * The protocols that a socket serves besides gRPC.
+     * @param plain whether plaintext connections are allowed
+     * @param tls null if TLS is disabled
      * @param http null if only gRPC is served
-     * @param rejected told of connections that are closed for what they begin with
+     * @param rejected logs connections that are rejected during detection
      */
     public record Offer(
             boolean plain,
@@ -67,7 +66,9 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             @Nullable Http http,
             RejectedConnections rejected) {}
 
-    /** Takes over a connection that speaks HTTP, behind whatever is in its pipeline. */
+    /**
+     * Takes over an HTTP connection by appending handlers to its pipeline.
+     */
     public interface Http {
         void http1(Channel channel);
 
@@ -77,8 +78,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     /** Takes over a connection that speaks gRPC. */
     public interface Grpc {
         /**
-         * Puts gRPC's handlers in the place of the context's.
-         *
+         * Replaces the context's handler with gRPC's handlers.
          * @param session null without TLS
          * @param commonName of the client's verified certificate, null if there is none
          */
@@ -106,7 +106,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             return;
         }
         handOverToGrpc(context, grpc);
-        context.fireChannelReadComplete(); // as after a read: what gRPC has written leaves then
+        context.fireChannelReadComplete(); // makes gRPC flush, as after a read
     }
 
     private void stopDeadline() {
@@ -122,7 +122,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             return;
         }
         if (state == State.REFUSED) {
-            // With TLS 1.3 the first request may come in one piece with the certificate that was refused.
+            // With TLS 1.3 the first request may arrive together with the rejected certificate.
             bytes.release();
             return;
         }
@@ -189,7 +189,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             return;
         }
         state = State.CHECKING;
-        // What the client sends meanwhile stays in the socket's buffer.
+        // Meanwhile, client input stays in the socket buffer.
         context.channel().config().setAutoRead(false);
         address.whenCompleteAsync((done, refusal) -> checked(context, refusal), context.executor());
     }
@@ -245,7 +245,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         }
         if (firstHeaders == null) {
             firstHeaders = new GrpcDetector();
-            // Clients of gRPC wait for settings before they say anything that tells who they are.
+            // gRPC clients wait for SETTINGS before they send a request that identifies them.
             context.writeAndFlush(GrpcDetector.emptySettings());
         }
         switch (firstHeaders.read(received)) {
@@ -274,7 +274,8 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         state = State.DECIDED;
         ByteBuf bytes = received;
         received = Unpooled.EMPTY_BUFFER;
-        // What waits there for the outcome of gRPC's negotiation; gRPC learns of the end by the channel's close future.
+        // Remove the handlers that wait for gRPC's negotiation. gRPC sees the close through the
+        // channel's close future.
         while (context.pipeline().last() != this) {
             context.pipeline().removeLast();
         }
@@ -292,7 +293,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        context.close(); // a failed handshake has been told by its event
+        context.close(); // a failed handshake was already logged from its event
     }
 
     @Override

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the operator of connections that were closed before they said anything, or for what they asked: a line a second at
- * most, since anybody can make them (etcd: server/embed/config_logging.go).
+ * Logs rejected connections, at most once per second because any client can cause them (etcd:
+ * server/embed/config_logging.go).
  */
 public final class RejectedConnections {
     private static final Logger LOG = LoggerFactory.getLogger(RejectedConnections.class);
@@ -23,7 +23,9 @@ public final class RejectedConnections {
 
     private final String endpoint;
 
-    /** Of connections to the {@code client} or to the {@code peer} endpoint. */
+    /**
+     * Creates the log for the {@code client} or {@code peer} endpoint.
+     */
     public RejectedConnections(String endpoint) {
         this.endpoint = endpoint;
     }
@@ -36,7 +38,7 @@ public final class RejectedConnections {
             return;
         }
         LOG.warn(
-                "rejected connection on {} endpoint remote-addr={} server-name={} error={} not-told-before={}",
+                "rejected connection on {} endpoint remote-addr={} server-name={} error={} " + "suppressed={}",
                 endpoint,
                 channel.remoteAddress(),
                 serverName(handler),

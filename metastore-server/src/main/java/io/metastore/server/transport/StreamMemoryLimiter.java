@@ -14,17 +14,24 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.net.SocketAddress;
 
 /**
- * Holds the open calls of one connection to a budget, with what their client has sent ahead of what they take in. A connection for
- * which there is no more room is closed: a call that is only refused keeps its stream for as long as its client likes.
- *
- * <p>Some calls are free, so a client with few is served whatever others hold. Confined to the connection's event loop.
+ * Charges a connection's open calls and their buffered input to a memory budget. A connection over
+ * budget is closed, because a merely rejected call keeps its stream for as long as the client
+ * wants.
+ * <p>The first few calls are free, so a light client is served whatever others hold. Confined to
+ * the connection's event loop.
  */
 final class StreamMemoryLimiter extends ChannelInboundHandlerAdapter {
     /** The 16 KiB of headers that a call may have, and an estimate of the rest. */
     static final int CALL_BYTES = 20 << 10;
-    /** So many are free, and room is taken for as many at a time: for each alone the loops would contend for the budget. */
+    /**
+     * The number of free calls, and the reservation unit. Reserving per call would make event loops
+     * contend for the budget.
+     */
     static final int CALLS_TOGETHER = 32;
-    /** After so much has come, what waits is added up, which takes a look at each call. As much of it is free. */
+    /**
+     * Summing the buffered input visits every call, so it is done once per this many received
+     * bytes. The same amount is free.
+     */
     static final int LOOK_BYTES = 1 << 20;
 
     private static final long TOGETHER_BYTES = (long) CALL_BYTES * CALLS_TOGETHER;
@@ -49,7 +56,9 @@ final class StreamMemoryLimiter extends ChannelInboundHandlerAdapter {
         this.rejected = rejected;
     }
 
-    /** To be put before {@code http2} in the pipeline, before that has read anything. */
+    /**
+     * Add the result in front of {@code http2} in the pipeline, before that handler reads anything.
+     */
     static StreamMemoryLimiter of(
             Channel channel, Http2ConnectionHandler http2, AddressBudget budget, RejectedConnections rejected) {
         StreamMemoryLimiter calls = new StreamMemoryLimiter(channel, http2, budget, rejected);
@@ -73,7 +82,10 @@ final class StreamMemoryLimiter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** All end when the connection does. Room is given back a little late, so that one call does not take and give it each time. */
+    /**
+     * Also called for each call when the connection closes. Memory is released with hysteresis, so
+     * that a single call does not reserve and release it each time.
+     */
     private void ended() {
         int open = http2.connection().numActiveStreams();
         while (open <= allowedCalls - CALLS_TOGETHER - CALLS_TOGETHER / 2) {
@@ -118,19 +130,21 @@ final class StreamMemoryLimiter extends ChannelInboundHandlerAdapter {
         if (!closing && !budget.take(client, bytes)) {
             closing = true;
             channel.config().setAutoRead(false);
-            channel.eventLoop().execute(this::close); // not in the midst of a frame
+            channel.eventLoop().execute(this::close); // not in the middle of a frame
         }
         return !closing;
     }
 
-    /** Past the handler of HTTP/2, which would wait for the calls to end. */
+    /**
+     * Bypasses the HTTP/2 handler, which would wait for the calls to finish.
+     */
     private void close() {
         ChannelHandlerContext context = channel.pipeline().context(http2);
         if (context == null) {
             return;
         }
         int open = http2.connection().numActiveStreams();
-        rejected.rejected(channel, null, "there is no memory for its " + open + " calls and what they have sent ahead");
+        rejected.rejected(channel, null, "there is no memory for its " + open + " calls and their buffered input");
         http2.goAway(
                 context,
                 http2.connection().remote().lastStreamCreated(),

@@ -10,20 +10,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Joins the small buffers of a flush. gRPC writes an answer as six of them, most of a few bytes, and what the socket's
- * queue does for each takes longer than copying it. Order stays, and larger ones go on as they are, unless they are on
- * the heap: from there the socket would copy them one by one, and leave out those for which it finds no memory.
- *
- * <p>Who wrote a buffer is told when the one that it was copied to has left, or that it has not: by that gRPC knows what
- * a client has yet to take, and when a connection may be closed. Confined to the connection's event loop.
+ * Coalesces the small buffers of a flush, in order. gRPC writes a response as six buffers, most of
+ * a few bytes, and queueing each on the socket costs more than copying it. Large direct buffers
+ * pass through. Heap buffers are always copied, because the socket would copy them one by one and
+ * skip any for which it has no memory.
+ * <p>Each write's promise completes with that of the coalesced buffer. gRPC relies on this to track
+ * unsent bytes and to decide when a connection can close. Confined to the connection's event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // who writes has the promise
+@SuppressWarnings("FutureReturnValueIgnored") // the writer holds the promise
 final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
     static final int MAX_COPIED_BYTES = 2 << 10;
-    /** So many together: what TLS encrypts at once. */
+    /**
+     * The limit of a coalesced buffer: one TLS record.
+     */
     static final int MAX_JOINED_BYTES = 16 << 10;
 
-    // Written, and not passed on yet: each buffer with its promise.
+    // Pending writes: each buffer with its promise.
     private final List<ByteBuf> buffers = new ArrayList<>();
     private final List<ChannelPromise> promises = new ArrayList<>();
     private int bytes;
@@ -47,7 +49,10 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         bytes += size;
     }
 
-    /** gRPC flushes after each read too, mostly before there is an answer, and TLS takes some time to encrypt nothing. */
+    /**
+     * gRPC also flushes after each read, usually before there is a response, and an empty flush
+     * costs time with TLS.
+     */
     @Override
     public void flush(ChannelHandlerContext context) {
         if (unflushed) {
@@ -89,7 +94,8 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
             for (ByteBuf buffer : buffers) {
                 joined.writeBytes(buffer);
             }
-        } catch (RuntimeException | OutOfMemoryError failure) { // also where there is no memory outside the heap
+        } catch (RuntimeException | OutOfMemoryError failure) { // including when direct memory is
+            // exhausted
             ReferenceCountUtil.safeRelease(joined);
             cutOff(context, failure);
             return;
@@ -100,9 +106,11 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         context.write(joined, context.newPromise().addListener(written -> tell(theirs, written)));
     }
 
-    /** Nothing may follow what is missing: the client would take one for the other. */
+    /**
+     * Nothing may be sent after a lost write, because the client would misparse the stream.
+     */
     private void cutOff(ChannelHandlerContext context, Throwable why) {
-        // Who is told may write again.
+        // Promise listeners may write again.
         ByteBuf[] lost = buffers.toArray(new ByteBuf[0]);
         ChannelPromise[] theirs = promises.toArray(new ChannelPromise[0]);
         clear();

@@ -1,6 +1,5 @@
 /**
- * How many connections there may be, and who serves each, by what it begins with: TLS or not, gRPC or not. On client ports and on
- * peer ports.
+ * Connection limits, buffering and protocol detection (TLS, gRPC, HTTP) for client and peer ports.
  */
 @NullMarked
 package io.metastore.server.transport;

@@ -202,7 +202,7 @@ class StatsTest {
 
         assertThat(output.toString(UTF_8))
                 .contains("hot-keys")
-                .endsWith("Error: no member is reached at http://127.0.0.1:1 (--endpoint)\n");
+                .endsWith("Error: cannot connect to a member at http://127.0.0.1:1 (--endpoint)\n");
     }
 
     /** Exit code and all that it prints. */

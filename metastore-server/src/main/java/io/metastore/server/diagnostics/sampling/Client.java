@@ -3,18 +3,19 @@ package io.metastore.server.diagnostics.sampling;
 import io.metastore.server.audit.Origin;
 
 /**
- * Who asks.
- *
- * @param address without the port where connections are not told apart
- * @param via what calls for the client, empty if he does himself
- * @param user empty while auth is off
+ * The source of a request.
+ * @param address has no port when connections are grouped by address
+ * @param via the component that called on the client's behalf; empty for a direct call
+ * @param user empty while auth is disabled
  */
 record Client(String address, String via, String user) {
     static Client ofConnection(Origin origin, String user) {
         return new Client(origin.remote(), origin.via(), user);
     }
 
-    /** The same without the port; a Unix domain socket and the program that a member runs in have none. */
+    /**
+     * Strips the port. Unix domain socket and in-process clients have none.
+     */
     Client withoutPort() {
         int colon = address.lastIndexOf(':');
         boolean isPort = colon > 0 && address.substring(colon + 1).chars().allMatch(c -> c >= '0' && c <= '9');

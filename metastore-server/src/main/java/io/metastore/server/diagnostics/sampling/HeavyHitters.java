@@ -8,17 +8,20 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Counts the most frequent of any number of items with a bounded number of counters (Metwally, Agrawal, El Abbadi: Efficient
- * Computation of Frequent and Top-k Elements in Data Streams). An item without a counter takes that of the least frequent one, with
- * its count. So a count is never too low, it is too high by {@link Count#error} at most, and whoever has more than one in {@code
- * capacity} of all that was counted is here. Not for several threads at once.
+ * Finds the most frequent items of a stream with a bounded number of counters (Metwally, Agrawal,
+ * El Abbadi: Efficient Computation of Frequent and Top-k Elements in Data Streams). A new item
+ * takes over the counter and count of the least frequent one. A count is therefore never too low
+ * and at most {@link Count#error} too high, and every item with more than {@code 1 / capacity} of
+ * the total is tracked. Not thread-safe.
  */
 final class HeavyHitters<T> {
     /**
-     * How often something was seen: {@code count - error} times at least, {@code count} times at most.
+     * An item's frequency: between {@code count - error} and {@code count}.
      */
     record Count<T>(T item, long count, long error) {
-        /** Times that are certain. */
+        /**
+         * The lower bound of the frequency.
+         */
         long certain() {
             return count - error;
         }
@@ -68,12 +71,16 @@ final class HeavyHitters<T> {
         byCount.add(counter);
     }
 
-    /** An item that is not here was seen this often at most. */
+    /**
+     * The upper bound of the frequency of any untracked item.
+     */
     long unseen() {
         return counters.size() < capacity ? 0 : byCount.first().count;
     }
 
-    /** What was seen most often in both, the most frequent first. */
+    /**
+     * Merges two summaries and returns their top items, most frequent first.
+     */
     static <T> List<Count<T>> top(HeavyHitters<T> one, HeavyHitters<T> other, int atMost) {
         List<Count<T>> merged = new ArrayList<>();
         one.counters.values().forEach(counter -> {

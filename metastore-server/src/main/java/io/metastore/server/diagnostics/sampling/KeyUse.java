@@ -11,16 +11,22 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A key or a range that a request reads or writes. Holds copies: a request's own bytes would keep all of it in memory. */
+/**
+ * A key or range that a request reads or writes. Keys are copied so that they do not retain the
+ * whole request.
+ */
 record KeyUse(KeyOrRange what, boolean writes) {
-    /** Of a longer key only this much counts. */
+    /**
+     * Longer keys are truncated to this length.
+     */
     static final int MAX_KEY_BYTES = 512;
-    /** Of a larger transaction only the first count. */
+    /**
+     * Only this many operations of a transaction are counted.
+     */
     static final int MAX_OPERATIONS = 8;
 
     /**
-     * What is used as one.
-     *
+     * The unit of counting.
      * @param end null for a single key
      */
     record KeyOrRange(Key key, @Nullable Key end) {}
@@ -37,7 +43,10 @@ record KeyUse(KeyOrRange what, boolean writes) {
         return List.of(use(request.getKey(), request.getRangeEnd(), true));
     }
 
-    /** What it does if its compares hold, which here nobody knows yet; if that is nothing, what it does if not. */
+    /**
+     * The keys of the success branch, or of the failure branch if there are none. The compare
+     * result is not known yet.
+     */
     static List<KeyUse> of(TxnRequest request) {
         List<KeyUse> uses = new ArrayList<>();
         for (RequestOp operation :
@@ -49,7 +58,8 @@ record KeyUse(KeyOrRange what, boolean writes) {
                 case REQUEST_RANGE -> uses.addAll(of(operation.getRequestRange()));
                 case REQUEST_PUT -> uses.addAll(of(operation.getRequestPut()));
                 case REQUEST_DELETE_RANGE -> uses.addAll(of(operation.getRequestDeleteRange()));
-                case REQUEST_TXN, REQUEST_NOT_SET -> {} // of what is nested the outer operations tell enough
+                case REQUEST_TXN, REQUEST_NOT_SET -> {} // skip nested transactions: the outer
+                // operations are sample enough
             }
         }
         return uses;

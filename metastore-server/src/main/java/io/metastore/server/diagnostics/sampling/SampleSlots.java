@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * Hands samples from event loops to whoever counts them: nobody waits, nothing is in order, and what finds its slot taken is
- * lost and counted.
+ * Passes samples from event loops to the collector, unordered and without blocking. A sample whose
+ * slot is occupied is dropped and counted as lost.
  */
 final class SampleSlots<T> {
     private final AtomicReferenceArray<T> slots;
@@ -19,7 +19,9 @@ final class SampleSlots<T> {
         slots = new AtomicReferenceArray<>(size);
     }
 
-    /** Any thread. */
+    /**
+     * Thread-safe.
+     */
     void offer(T sample) {
         int slot = next.getAndIncrement() & (slots.length() - 1);
         if (!slots.compareAndSet(slot, null, sample)) {
@@ -27,7 +29,9 @@ final class SampleSlots<T> {
         }
     }
 
-    /** One thread at a time. */
+    /**
+     * Must not be called concurrently.
+     */
     void drain(Consumer<T> taker) {
         for (int slot = 0; slot < slots.length(); slot++) {
             if (slots.getPlain(slot) != null) {

@@ -13,16 +13,18 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Which keys and clients were busiest within the last one to two minutes, as far as a sample of the KV requests tells.
- *
- * <p>On the way of a request there is a countdown of its thread and nothing else: one request in {@code every} on average is
- * looked at, after gaps of random length, so that no pattern of the requests falls in with them. What is taken of it goes to slots
- * without a lock; {@link #collect} counts it. Memory is bounded: {@value #SLOTS} samples of at most 8 keys, and for each of two
- * windows counters for {@value #KEYS} keys read, as many written, and {@value #CLIENTS} clients and connections: some hundred
- * KiB, and 10 MiB if all keys have 512 bytes.
+ * Estimates the busiest keys and clients of the last one to two minutes by sampling KV requests.
+ * <p>The request path only decrements a thread-local countdown. On average one request in {@code
+ * every} is sampled, at random intervals to avoid aliasing with periodic workloads. Samples go to
+ * lock-free slots, which {@link #collect} drains. Memory is bounded: {@value #SLOTS} samples of at
+ * most 8 keys, and two windows that each count {@value #KEYS} read keys, as many written keys, and
+ * {@value #CLIENTS} clients and connections. That is a few hundred KiB, or 10 MiB if all keys have
+ * 512 bytes.
  */
 public final class Traffic {
-    /** Time between looks at the samples; the slots take 4,000 a second then. */
+    /**
+     * The collection interval, at which the slots can take 4,000 samples per second.
+     */
     public static final Duration COLLECT_INTERVAL = Duration.ofMillis(250);
 
     static final Duration WINDOW = Duration.ofMinutes(1);
@@ -30,17 +32,23 @@ public final class Traffic {
     static final int KEYS = 512;
     static final int CLIENTS = 256;
 
-    /** Where a request comes from; asked only of those that are looked at. */
+    /**
+     * The source of a request. Queried only for sampled requests.
+     */
     public interface Caller {
         Origin origin();
 
-        /** Empty for nobody. */
+        /**
+         * Empty for an anonymous caller.
+         */
         String user();
     }
 
     private record Sample(List<KeyUse> uses, Origin origin, String user) {}
 
-    /** A span of time in which is counted. */
+    /**
+     * The counters of one time window.
+     */
     private static final class Window {
         private final HeavyHitters<KeyOrRange> reads = new HeavyHitters<>(KEYS);
         private final HeavyHitters<KeyOrRange> writes = new HeavyHitters<>(KEYS);
@@ -54,7 +62,9 @@ public final class Traffic {
         }
     }
 
-    /** Belongs to a thread. */
+    /**
+     * Thread-confined.
+     */
     private final class Countdown {
         private long random;
         private int left;
@@ -72,7 +82,9 @@ public final class Traffic {
             return true;
         }
 
-        /** 1 to {@code 2 * every - 1}, each as likely. */
+        /**
+         * Uniformly distributed from 1 to {@code 2 * every - 1}.
+         */
         private int gap() {
             random ^= random << 13;
             random ^= random >>> 7;
@@ -92,10 +104,9 @@ public final class Traffic {
     private Window before;
 
     /**
-     * Begins to count.
-     *
-     * @param every one request in so many is looked at; at least 1
-     * @param seeds of the gaps between them, one for each thread
+     * Starts counting.
+     * @param every one in this many requests is sampled; at least 1
+     * @param seeds supplies one seed per thread for the sampling intervals
      */
     public Traffic(int every, LongSupplier nanoTime, LongSupplier seeds) {
         this.every = every;
@@ -110,7 +121,9 @@ public final class Traffic {
         before = new Window(nanoTime.getAsLong());
     }
 
-    /** Is the request that the calling thread is about to serve one to look at? */
+    /**
+     * Whether to sample the request that this thread is about to serve.
+     */
     public boolean isDue() {
         return countdown.get().isOver();
     }
@@ -135,12 +148,14 @@ public final class Traffic {
         slots.offer(new Sample(uses, caller.origin(), caller.user()));
     }
 
-    /** Counts what was looked at. */
+    /**
+     * Counts the pending samples.
+     */
     public void collect() {
         synchronized (counting) {
             long now = nanoTime.getAsLong();
             if (now - window.since >= WINDOW.toNanos()) {
-                // After a pause nobody has collected in, the one before is too old to be told of.
+                // After a long pause in collection, the previous window is too old to report.
                 before = now - window.since < 2 * WINDOW.toNanos() ? window : new Window(now);
                 window = new Window(now);
             }
@@ -148,7 +163,9 @@ public final class Traffic {
         }
     }
 
-    /** Under the lock. */
+    /**
+     * The caller holds the lock.
+     */
     private void count(Sample sample) {
         window.samples++;
         for (KeyUse use : sample.uses()) {
@@ -159,7 +176,9 @@ public final class Traffic {
         window.clients.add(connection.withoutPort());
     }
 
-    /** The busiest, {@code top} of each kind. */
+    /**
+     * Reports the {@code top} busiest entries of each kind.
+     */
     public TrafficReport report(int top) {
         collect();
         synchronized (counting) {

@@ -6,12 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The busiest keys and clients, each list with the busiest first.
- *
- * @param every one request in so many was looked at, on average
- * @param time that it is about
- * @param samples requests that were looked at in that time
- * @param lost samples since the start that found no room
+ * The busiest keys and clients, in descending order.
+ * @param every on average one in this many requests was sampled
+ * @param time the period covered
+ * @param samples the requests sampled in that period
+ * @param lost the samples dropped since start-up for lack of a free slot
  */
 public record TrafficReport(
         int every,
@@ -24,10 +23,12 @@ public record TrafficReport(
         List<BusyClient> connections) {
 
     /**
-     * How many requests there were, probably; and bounds that hold in 19 of 20 cases.
+     * An estimated request count with its 95% confidence interval.
      */
     public record Requests(long about, long atLeast, long atMost) {
-        /** What a count of samples says of all requests: seldom is a count off by more than twice its root. */
+        /**
+         * Extrapolates a sample count, which is rarely off by more than twice its square root.
+         */
         static Requests of(HeavyHitters.Count<?> count, int every) {
             long seen = count.certain();
             if (every == 1) {
@@ -42,17 +43,15 @@ public record TrafficReport(
     }
 
     /**
-     * A key that was read or written, or a range as it was asked for.
-     *
+     * A key or requested range that was read or written.
      * @param end null for a single key
      */
     public record HotKey(Key key, @Nullable Key end, Requests requests) {}
 
     /**
-     * Who asked.
-     *
-     * @param via what called for the client, empty if he did himself
-     * @param user empty while auth is off
+     * A client and its request count.
+     * @param via the component that called on the client's behalf; empty for a direct call
+     * @param user empty while auth is disabled
      */
     public record BusyClient(String address, String via, String user, Requests requests) {}
 }

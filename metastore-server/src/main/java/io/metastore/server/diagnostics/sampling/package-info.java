@@ -1,4 +1,6 @@
-/** Which keys and clients are busiest, from a sample of the requests. */
+/**
+ * Request sampling that finds the busiest keys and clients.
+ */
 @NullMarked
 package io.metastore.server.diagnostics.sampling;
 

@@ -14,15 +14,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as the log shows it: keys and options, of a value its size alone, and of what may hold a password nothing (etcd:
- * api/etcdserverpb/raft_internal_stringer.go).
+ * Formats a request for the log: keys, options and value sizes, but nothing that may contain a
+ * password (etcd: api/etcdserverpb/raft_internal_stringer.go).
  */
 final class RequestText {
     private static final int MAX_CHARS = 1000;
 
     private RequestText() {}
 
-    /** Empty for requests other than of KV. */
+    /**
+     * Returns an empty string for non-KV requests.
+     */
     static String of(@Nullable Object request) {
         if (request instanceof PutRequest put) {
             return cut(text(put));

@@ -4,11 +4,13 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Nanoseconds to the next 20 ms, at the price of reading a field: for those who ask of everything whether it took long. Somebody
- * else has to call {@link #tick}.
+ * A nanosecond clock with 20 ms resolution that costs one field read, for timing every request. The
+ * owner must call {@link #tick} periodically.
  */
 public final class RoughClock implements LongSupplier {
-    /** How often it is to be set. */
+    /**
+     * The tick interval.
+     */
     public static final Duration TICK = Duration.ofMillis(20);
 
     private static final Duration LEAST_MEASURED = TICK.multipliedBy(5);
@@ -19,7 +21,10 @@ public final class RoughClock implements LongSupplier {
         nanos = System.nanoTime();
     }
 
-    /** This clock, or the true one where a threshold is too small for it. */
+    /**
+     * Returns this clock, or the precise clock if the threshold is too small for this one's
+     * resolution.
+     */
     public LongSupplier orBetterFor(Duration threshold) {
         return threshold.compareTo(LEAST_MEASURED) < 0 ? System::nanoTime : this;
     }

@@ -11,12 +11,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells of what took longer to apply than {@code --warning-apply-duration}: commands on the apply thread, and reads (etcd:
+ * Logs applied commands and reads that exceed {@code --warning-apply-duration} (etcd:
  * server/etcdserver/txn/util.go).
  */
 public final class SlowApplies {
     private static final Logger LOG = LoggerFactory.getLogger(SlowApplies.class);
-    /** Of the commands of an entry, this many are shown. */
+    /**
+     * The maximum number of commands logged per entry.
+     */
     private static final int MAX_SHOWN = 3;
 
     private final Duration threshold;
@@ -31,17 +33,23 @@ public final class SlowApplies {
         this.clock = clock.orBetterFor(threshold);
     }
 
-    /** Where a measurement begins. */
+    /**
+     * Returns the start time for a measurement.
+     */
     public long now() {
         return clock.getAsLong();
     }
 
-    /** How many there were. */
+    /**
+     * The number of slow applies so far.
+     */
     public long count() {
         return slow.sum();
     }
 
-    /** The commands of an entry were executed; answers the present time. */
+    /**
+     * Records the execution of an entry's commands and returns the current time.
+     */
     public long executed(long since, List<Command> commands) {
         long now = clock.getAsLong();
         if (now - since > thresholdNanos) {
@@ -50,7 +58,9 @@ public final class SlowApplies {
         return now;
     }
 
-    /** What they changed was written. */
+    /**
+     * Records the write of a batch of applied entries.
+     */
     public void written(long since, int entries) {
         long took = clock.getAsLong() - since;
         if (took > thresholdNanos) {
@@ -58,7 +68,9 @@ public final class SlowApplies {
         }
     }
 
-    /** A read of this member was answered. */
+    /**
+     * Records a completed local read.
+     */
     void read(long nanos, String prefix, Object request, long responseBytes) {
         tell(nanos, prefix, RequestText.of(request), "size:" + responseBytes);
     }
@@ -91,7 +103,9 @@ public final class SlowApplies {
         return String.join(" ", shown);
     }
 
-    /** By its name alone if it is not of KV: there are hashes and tokens in others. */
+    /**
+     * Non-KV commands are logged by name only, because they may contain hashes and tokens.
+     */
     private static String text(Command command) {
         if (command instanceof Command.Asked asked) {
             return text(asked.command());

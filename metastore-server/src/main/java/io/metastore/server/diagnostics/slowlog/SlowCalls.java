@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells of unary calls that took longer than {@code --warning-unary-request-duration}, from their request to their answer (etcd:
- * server/etcdserver/api/v3rpc/interceptor.go, logUnaryRequestStats), and of reads that took longer than those of {@link
- * SlowApplies}. Any thread.
+ * Logs unary calls whose time from request to response exceeds {@code
+ * --warning-unary-request-duration} (etcd: server/etcdserver/api/v3rpc/interceptor.go,
+ * logUnaryRequestStats), and reads that exceed the threshold of {@link SlowApplies}. Thread-safe.
  */
 public final class SlowCalls {
     private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);
@@ -38,19 +38,25 @@ public final class SlowCalls {
         this.applies = applies;
     }
 
-    /** When a request came in. */
+    /**
+     * Returns the timestamp to record when a request arrives.
+     */
     public long now() {
         return clock.getAsLong();
     }
 
-    /** What is known of a call that has ended. */
+    /**
+     * Describes a completed call.
+     */
     public interface Call {
         /** Such as {@code etcdserverpb.KV/Put}. */
         String method();
 
         String remote();
 
-        /** Null if it is not kept. */
+        /**
+         * Null if the request was not retained.
+         */
         @Nullable
         Object request();
 
@@ -59,9 +65,8 @@ public final class SlowCalls {
     }
 
     /**
-     * The call has its answer, or its failure.
-     *
-     * @param responseBytes negative if there is none
+     * Records a call that has completed or failed.
+     * @param responseBytes negative if there is no response
      */
     public void ended(long since, Call call, long responseBytes) {
         long took = clock.getAsLong() - since;
@@ -96,7 +101,9 @@ public final class SlowCalls {
         }
     }
 
-    /** An address as etcd tells it. */
+    /**
+     * Formats an address as etcd does.
+     */
     public static String remote(@Nullable SocketAddress address) {
         if (address == null) {
             return "No remote client info.";
@@ -114,7 +121,9 @@ public final class SlowCalls {
         return operation.hasRequestRange() || (operation.hasRequestTxn() && isReadOnly(operation.getRequestTxn()));
     }
 
-    /** etcd counts those of the branch that was taken, which nobody knows here any more. */
+    /**
+     * etcd counts the operations of the executed branch, which is no longer known here.
+     */
     private static long operations(@Nullable Object request) {
         if (request instanceof TxnRequest txn) {
             return (long) txn.getSuccessCount() + txn.getFailureCount();

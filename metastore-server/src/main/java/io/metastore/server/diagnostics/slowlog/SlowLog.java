@@ -6,7 +6,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/** Keeps what is slow from being slowed by its own warnings: a few lines a second, and how many were left out. Any thread. */
+/**
+ * Limits slow-request warnings to a few per second, so that logging does not slow the member
+ * further, and counts the suppressed ones. Thread-safe.
+ */
 final class SlowLog {
     private static final int LINES_A_SECOND = 20;
 
@@ -14,7 +17,9 @@ final class SlowLog {
     private final LongAdder untold = new LongAdder();
     private volatile long second = System.nanoTime();
 
-    /** Whether a line may be written now; counted as left out if not. */
+    /**
+     * Whether a line may be logged now. If not, it is counted as suppressed.
+     */
     boolean isOpen() {
         long now = System.nanoTime();
         if (now - second >= TimeUnit.SECONDS.toNanos(1)) {
@@ -33,7 +38,9 @@ final class SlowLog {
         return before == 0 ? line : line.addKeyValue("not-told-before", before);
     }
 
-    /** As Go writes a duration, to the microsecond. */
+    /**
+     * Formats a duration as Go does, with microsecond precision.
+     */
     static String text(long nanos) {
         if (nanos >= TimeUnit.SECONDS.toNanos(1)) {
             return String.format(Locale.ROOT, "%.6fs", nanos / 1e9);

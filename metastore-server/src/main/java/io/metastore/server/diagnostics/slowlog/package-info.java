@@ -1,4 +1,6 @@
-/** Who took long: commands, reads and calls over the operator's thresholds, told in the log as etcd tells it. */
+/**
+ * Warnings, in etcd's format, for commands, reads and calls that exceed the configured durations.
+ */
 @NullMarked
 package io.metastore.server.diagnostics.slowlog;
 

@@ -6,9 +6,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** What was asked for behind the question mark; what nobody knows is an error. */
+/**
+ * The query parameters of a request. An unknown parameter is an error.
+ */
 final class Parameters {
-    /** What the operator asked for makes no sense. */
+    /**
+     * A query parameter is unknown or invalid.
+     */
     static final class WrongParameterException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -38,7 +42,9 @@ final class Parameters {
         return value;
     }
 
-    /** The first of the values unless it is given. */
+    /**
+     * Defaults to the first of the values.
+     */
     String oneOf(String name, String... values) throws WrongParameterException {
         String value = text(name, values[0]);
         if (!List.of(values).contains(value)) {
@@ -56,7 +62,7 @@ final class Parameters {
                 return number;
             }
         } catch (NumberFormatException notANumber) {
-            // told below
+            // reported below
         }
         throw new WrongParameterException(String.format(
                 Locale.ROOT, "%s: expected a number from %d to %d, found '%s'", name, least, most, value));

@@ -29,9 +29,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code metastore stats}: asks a running member for its {@link StatsEndpoint}, with etcdctl's names for how to get there. */
+/**
+ * {@code metastore stats}: queries the {@link StatsEndpoint} of a running member. Connection flags
+ * have etcdctl's names.
+ */
 public final class StatsCommand {
-    /** The first argument. */
+    /**
+     * The subcommand's name.
+     */
     public static final String NAME = "stats";
 
     private static final int EXIT_ERROR = 1;
@@ -42,21 +47,23 @@ public final class StatsCommand {
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
     private static final Pattern MESSAGE = Pattern.compile("\"message\":\"((?:[^\"\\\\]|\\\\.)*)\"");
 
-    /** Which options of each report go on to the member, with what they mean. */
+    /**
+     * For each report, the options forwarded to the member and their help texts.
+     */
     private static final Map<String, Map<String, String>> REPORTS = Map.of(
             "prefixes",
             Map.of(
-                    "below", "Only keys that begin with this.",
-                    "separator", "What a prefix ends with; '/' if not given.",
-                    "depth", "Separators in a prefix, behind --below, at most; 2 if not given.",
-                    "order", "'keys' or 'bytes': what makes a prefix large.",
-                    "top", "How many of the largest; 20 if not given."),
+                    "below", "Count only keys with this prefix.",
+                    "separator", "Separator that ends a prefix (default '/').",
+                    "depth", "Maximum number of separators in a prefix after --below (default 2).",
+                    "order", "Rank prefixes by 'keys' or 'bytes'.",
+                    "top", "Number of prefixes to show (default 20)."),
             "hot-keys",
-            Map.of("top", "How many of each kind; 20 if not given."),
+            Map.of("top", "Number of read keys and of written keys to show (default 20)."),
             "clients",
             Map.of(
-                    "by", "'address' or 'connection'.",
-                    "top", "How many; 20 if not given."));
+                    "by", "Group clients by 'address' or 'connection'.",
+                    "top", "Number of clients to show (default 20)."));
 
     private StatsCommand() {}
 
@@ -86,8 +93,8 @@ public final class StatsCommand {
         try {
             return ask(asked, base);
         } catch (ConnectException refused) {
-            // The JDK's has no message.
-            throw new IOException("no member is reached at " + base + " (--endpoint)", refused);
+            // The JDK's exception has no message.
+            throw new IOException("cannot connect to a member at " + base + " (--endpoint)", refused);
         }
     }
 
@@ -122,7 +129,7 @@ public final class StatsCommand {
             secret = user.substring(colon + 1);
         }
         if (secret == null) {
-            throw new IllegalArgumentException("--user name:password, or --password beside it, is needed");
+            throw new IllegalArgumentException("a password is required: use --user name:password or --password");
         }
         HttpRequest request = HttpRequest.newBuilder(URI.create(base + "/v3/auth/authenticate"))
                 .timeout(TIMEOUT)
@@ -132,7 +139,7 @@ public final class StatsCommand {
         String answer = bodyOf(client.send(request, HttpResponse.BodyHandlers.ofString(UTF_8)));
         Matcher token = TOKEN.matcher(answer);
         if (!token.find()) {
-            throw new IOException("no token in the member's answer");
+            throw new IOException("no token in the member's response");
         }
         return token.group(1);
     }
@@ -152,7 +159,7 @@ public final class StatsCommand {
         HttpClient.Builder client =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
         if (tls) {
-            // Of the JDK, which is what its client takes.
+            // The JDK's HTTP client requires the JDK provider.
             SslContextBuilder context = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
             String authorities = asked.matchedOptionValue("--cacert", "");
             String certificate = asked.matchedOptionValue("--cert", "");
@@ -171,9 +178,10 @@ public final class StatsCommand {
 
     private static CommandSpec spec() {
         CommandSpec stats = CommandSpec.create().name("metastore " + NAME).addOption(Subcommands.helpOption());
-        stats.addSubcommand("prefixes", report("prefixes", "Tells which prefixes hold the most keys or bytes."));
-        stats.addSubcommand("hot-keys", report("hot-keys", "Tells which keys were read and written most lately."));
-        stats.addSubcommand("clients", report("clients", "Tells which clients asked most lately."));
+        stats.addSubcommand("prefixes", report("prefixes", "Shows the prefixes with the most keys or bytes."));
+        stats.addSubcommand(
+                "hot-keys", report("hot-keys", "Shows the keys with the highest recent read and write counts."));
+        stats.addSubcommand("clients", report("clients", "Shows the clients with the highest recent request counts."));
         return stats;
     }
 
@@ -182,13 +190,13 @@ public final class StatsCommand {
         spec.usageMessage().description(description);
         new TreeMap<>(REPORTS.getOrDefault(name, Map.of()))
                 .forEach((option, meaning) -> spec.addOption(text("--" + option, meaning)));
-        return spec.addOption(text("--endpoint", "Client URL of the member; " + DEFAULT_ENDPOINT + " if not given."))
-                .addOption(text("--write-out", "'text' or 'json'."))
-                .addOption(text("--user", "name:password of a user with the role root, where auth is on."))
-                .addOption(text("--password", "The password, where --user is the name alone."))
-                .addOption(text("--cacert", "File with the authorities that the member's certificate is verified by."))
-                .addOption(text("--cert", "File with this client's certificate."))
-                .addOption(text("--key", "File with the key of that."))
+        return spec.addOption(text("--endpoint", "Client URL of the member (default " + DEFAULT_ENDPOINT + ")."))
+                .addOption(text("--write-out", "Output format: 'text' or 'json'."))
+                .addOption(text("--user", "name:password of a user with the root role, if auth is enabled."))
+                .addOption(text("--password", "Password, if --user gives only the name."))
+                .addOption(text("--cacert", "CA bundle that verifies the member's certificate."))
+                .addOption(text("--cert", "Client certificate file."))
+                .addOption(text("--key", "Client private key file."))
                 .addOption(Subcommands.helpOption());
     }
 

@@ -27,10 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code GET /metastore/stats/prefixes}, {@code .../hot-keys} and {@code .../clients}: JSON, or text with {@code format=text}. With
- * auth on they are root's alone, who shows his token as to the gateway; refusals have etcd's codes and texts in the gateway's form.
- *
- * <p>Keys are told as text: bytes other than printable ASCII as {@code \xhh}.
+ * Serves {@code GET /metastore/stats/prefixes}, {@code .../hot-keys} and {@code .../clients} as
+ * JSON, or as text with {@code format=text}. With auth enabled they require a root token, sent as
+ * for the gateway. Errors have etcd's codes and texts in the gateway's format.
+ * <p>Keys are shown as text, with bytes other than printable ASCII escaped as {@code \xhh}.
  */
 public final class StatsEndpoint implements Reports {
     private static final String STATS = PATH_PREFIX + "stats/";
@@ -43,10 +43,9 @@ public final class StatsEndpoint implements Reports {
     private final Executor admin;
 
     /**
-     * Answers with what these know.
-     *
-     * @param traffic null where requests are not sampled
-     * @param admin makes the answers
+     * Creates the endpoint.
+     * @param traffic null if sampling is disabled
+     * @param admin builds the responses
      */
     public StatsEndpoint(Access access, PrefixReader prefixes, @Nullable Traffic traffic, Executor admin) {
         this.access = access;
@@ -82,7 +81,9 @@ public final class StatsEndpoint implements Reports {
         }
     }
 
-    /** Null if there is none at that path. */
+    /**
+     * Returns null for an unknown path.
+     */
     private @Nullable Supplier<StatsReport> reportAt(String path, Parameters asked)
             throws Parameters.WrongParameterException {
         int top = asked.number("top", DEFAULT_TOP, 1, PrefixQuery.MAX_TOP);

@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Facts and tables, as an object of JSON or as lines to read. Numbers, booleans and texts are what they hold. */
+/**
+ * Fields and tables of numbers, booleans and strings, rendered as JSON or plain text.
+ */
 final class StatsReport {
     private record Table(String name, List<String> columns, List<List<Object>> rows) {}
 
@@ -49,7 +51,9 @@ final class StatsReport {
                 : JsonText.quote(value.toString());
     }
 
-    /** Facts line by line, then the tables in columns, numbers to the right. */
+    /**
+     * Renders one field per line, then the tables, with numbers right-aligned.
+     */
     String text() {
         StringBuilder text = new StringBuilder();
         facts.forEach(

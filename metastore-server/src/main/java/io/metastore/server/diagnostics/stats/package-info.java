@@ -1,4 +1,7 @@
-/** What an operator may ask a running member about its keys and clients, over HTTP and as a command. */
+/**
+ * Key and client statistics of a running member: the HTTP endpoints and the {@code stats}
+ * subcommand.
+ */
 @NullMarked
 package io.metastore.server.diagnostics.stats;
 

@@ -24,7 +24,10 @@ import io.metastore.server.replication.ReadGate;
 import io.metastore.storage.cluster.MemberStore;
 import java.util.List;
 
-/** etcdserverpb.Cluster. Headers carry no revision: members are no keys. */
+/**
+ * etcdserverpb.Cluster. Response headers carry no revision, because membership is not part of the
+ * keyspace.
+ */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final MemberStore members;
     private final Membership membership;
@@ -41,7 +44,10 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         this.access = access;
     }
 
-    /** Who asks matters after the read, by which this member may first hear that authentication is on; in etcd, too. */
+    /**
+     * As in etcd, the caller is authorized after the read, during which this member may learn that
+     * auth is enabled.
+     */
     @Override
     public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> client) {
         Credentials caller = Credentials.current();
@@ -65,7 +71,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
         }
     }
 
-    /** Whoever asks for a member that nobody could reach is told so, as in etcd; then it matters who asks. */
+    /**
+     * As in etcd, the peer URLs are validated before the caller is authorized.
+     */
     @Override
     public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> client) {
         try {

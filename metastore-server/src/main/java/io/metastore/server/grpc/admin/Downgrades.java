@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Maintenance.Downgrade: may the cluster go back to an older release, and is it to (etcd: v3_server.go, Downgrade). */
+/**
+ * Maintenance.Downgrade: validates, enables or cancels a cluster downgrade (etcd: v3_server.go,
+ * Downgrade).
+ */
 public final class Downgrades {
     private final MemberStore members;
     private final ReadGate gate;
@@ -34,7 +37,9 @@ public final class Downgrades {
         this.header = header;
     }
 
-    /** What a member says of it in its status. */
+    /**
+     * The downgrade state for the Status response.
+     */
     DowngradeInfo info() {
         String target = members.downgradeTarget();
         return DowngradeInfo.newBuilder()

@@ -9,8 +9,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
- * grpc.health.v1.Health as etcd has it: only the server as a whole, under the empty name, and it serves from the moment that
- * it can be asked.
+ * grpc.health.v1.Health. As in etcd, it reports only the whole server, under the empty name, and is
+ * SERVING as soon as it is reachable.
  */
 public final class HealthService extends HealthGrpc.HealthImplBase {
 
@@ -24,7 +24,9 @@ public final class HealthService extends HealthGrpc.HealthImplBase {
         client.onCompleted();
     }
 
-    /** The stream stays open: a status that never changes is told once. */
+    /**
+     * Sends the status once, as it never changes, and leaves the stream open.
+     */
     @Override
     public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> client) {
         ((ServerCallStreamObserver<HealthCheckResponse>) client).setOnCancelHandler(() -> {});

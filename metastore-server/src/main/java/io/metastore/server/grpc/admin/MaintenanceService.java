@@ -116,7 +116,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         client.onCompleted();
     }
 
-    /** As Go prints the message: what is zero is left out. */
+    /**
+     * Formats the message as Go does, omitting zero fields.
+     */
     private static String text(AlarmMember alarm) {
         String type = "alarm:" + alarm.getAlarm();
         return alarm.getMemberID() == 0
@@ -238,7 +240,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         new SnapshotStream(() -> state.backup(version), version, admin, call, digest, isOverNetwork()).start();
     }
 
-    /** Whether the call that this thread is handling came over a connection. In process clients get the messages themselves. */
+    /**
+     * Whether the current call came over a connection. In-process clients receive the message
+     * objects, not copies.
+     */
     private static boolean isOverNetwork() {
         SocketAddress address = Credentials.current().connection().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         return address != null && !(address instanceof InProcessSocketAddress);

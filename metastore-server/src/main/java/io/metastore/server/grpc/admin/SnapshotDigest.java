@@ -10,24 +10,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * The SHA-256 of a snapshot's parts in their order. To hash a part takes almost as long as to make it, so another thread may do
- * that while its owner makes the next one; if none comes to it in time, its owner does. No other is asked where a command was
- * applied since the part before: commands need the cores more. Belongs to one thread at a time.
+ * Computes the SHA-256 of a snapshot's chunks. Hashing a chunk takes almost as long as producing
+ * it, so a helper thread may hash it while the owner produces the next. If no helper starts in
+ * time, the owner hashes it. No helper is used if a command was applied since the previous chunk,
+ * because commands have priority for the CPU. Not thread-safe.
  */
 final class SnapshotDigest {
     private final MessageDigest sha256;
     private final Executor helpers;
     private final LongSupplier appliedIndex;
 
-    /** Whether a helper is still to come: there is never more than one of them in the queue. */
+    /**
+     * Whether a helper task is queued. There is at most one.
+     */
     private final AtomicBoolean asked = new AtomicBoolean();
 
     private volatile FutureTask<Boolean> newest = new FutureTask<>(() -> {}, true);
     private long seenIndex = -1;
 
     /**
-     * @param helpers may refuse
-     * @param appliedIndex moves when commands are applied
+     * @param helpers may reject tasks
+     * @param appliedIndex advances when commands are applied
      */
     SnapshotDigest(Executor helpers, LongSupplier appliedIndex) {
         this.helpers = helpers;
@@ -39,7 +42,9 @@ final class SnapshotDigest {
         }
     }
 
-    /** Takes in a whole array, which has to stay as it is while this {@link #isBusy}. */
+    /**
+     * Adds the whole array, which must not change while {@link #isBusy} is true.
+     */
     void update(byte[] part) {
         finish();
         long index = appliedIndex.getAsLong();
@@ -59,12 +64,16 @@ final class SnapshotDigest {
         }
     }
 
-    /** Whether the newest part has yet to be read to its end. */
+    /**
+     * Whether the latest chunk is not fully hashed yet.
+     */
     boolean isBusy() {
         return !newest.isDone();
     }
 
-    /** Of all parts; to be called once. */
+    /**
+     * Returns the digest of all chunks. Call it only once.
+     */
     byte[] digest() {
         finish();
         return sha256.digest();
@@ -77,12 +86,12 @@ final class SnapshotDigest {
 
     private void finish() {
         FutureTask<Boolean> part = newest;
-        part.run(); // nothing where another thread has begun
+        part.run(); // a no-op if a helper has started
         try {
             var unused = part.get();
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("the member stops", stopping);
+            throw new IllegalStateException("the member is shutting down", stopping);
         } catch (ExecutionException failure) {
             throw new IllegalStateException(failure);
         }

@@ -16,27 +16,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of Maintenance.Snapshot: the database file in parts, then the SHA-256 of it as a part of its own, no faster than the
- * client takes them (etcd: v3rpc/maintenance.go).
- *
- * <p>A step on the admin thread sends what the transport has room for and ends; the transport asks for the next. So a client that
- * does not read holds neither the thread nor memory, but for what has been made for it already.
+ * One Maintenance.Snapshot call: streams the database file in chunks, then its SHA-256 as a final
+ * chunk, with flow control (etcd: v3rpc/maintenance.go).
+ * <p>Each step on the admin thread sends while the transport is ready, and the transport triggers
+ * the next step. A stalled client therefore holds no thread, and no memory beyond the chunks
+ * already produced.
  */
 final class SnapshotStream {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotStream.class);
 
-    /** Larger than etcd's, which are of 32 KiB, because each costs something; any client takes 4 MiB. */
+    /**
+     * Larger than etcd's 32 KiB to reduce per-chunk overhead. Every client accepts 4 MiB.
+     */
     private static final int PART_BYTES = 256 << 10;
-    /** More is made when less than this waits for the transport. */
+    /**
+     * More chunks are produced when fewer bytes than this are queued in the transport.
+     */
     private static final int READY_BYTES = 512 << 10;
     /**
-     * So many parts are made then. For fewer the place among the records has to be found anew too often; more keep the event loop from
-     * its other clients for too long.
+     * Chunks produced at a time. Fewer need too many seeks; more keep the event loop from its other
+     * clients for too long.
      */
     private static final int PARTS_AT_ONCE = 2;
-    /** Parts after which others get their turn on the admin thread. */
+    /**
+     * Chunks per step, after which other tasks can use the admin thread.
+     */
     private static final int PARTS_A_STEP = 32;
-    /** Parts after which others get the core. After each would leave a snapshot too little of a machine that is busy. */
+    /**
+     * Chunks between CPU yields. Yielding after each would starve the snapshot on a busy machine.
+     */
     private static final int PARTS_A_YIELD = 4;
 
     private final Supplier<Backup> source;
@@ -46,11 +54,15 @@ final class SnapshotStream {
     private final boolean transportCopies;
     private final SnapshotDigest digest;
 
-    // Owned by the step under way.
+    // Owned by the running step.
     private @Nullable Backup backup;
-    /** The newest part. As garbage, parts would make the member stop for a collection every sixty megabytes. */
+    /**
+     * The latest chunk. The array is reused; allocating each would cause a GC pause every 60 MB.
+     */
     private byte[] blob = {};
-    /** For the next part where another thread still hashes the newest. */
+    /**
+     * Holds the next chunk while a helper still hashes the latest.
+     */
     private byte[] spare = {};
 
     private long left;
@@ -62,9 +74,9 @@ final class SnapshotStream {
     private boolean released;
 
     /**
-     * @param version the storage schema that the database is said to follow
-     * @param digest of the whole database, new
-     * @param transportCopies whether a message that was sent has been copied, so that its bytes may change
+     * @param version the storage schema version to report
+     * @param digest a fresh digest for the whole database
+     * @param transportCopies whether sending copies a message, so that its buffer can be reused
      */
     SnapshotStream(
             Supplier<Backup> source,
@@ -81,7 +93,9 @@ final class SnapshotStream {
         this.transportCopies = transportCopies;
     }
 
-    /** On the call's own thread, before its first message. */
+    /**
+     * Call on the gRPC call's thread, before the first message.
+     */
     void start() {
         client.setOnReadyThreshold(READY_BYTES);
         client.setOnReadyHandler(this::goOn);
@@ -137,7 +151,8 @@ final class SnapshotStream {
         if (isCancelled) {
             release();
         } else if (client.isReady()) {
-            goOn(); // it became ready while we were at it, or others had their turn
+            goOn(); // the transport became ready during this step, or the step yielded to other
+            // tasks
         }
     }
 
@@ -151,12 +166,11 @@ final class SnapshotStream {
     }
 
     /**
-     * Sends parts while the transport takes them; true when all is sent.
-     *
-     * <p>After every few, whoever waits for this core gets it. A command passes several threads that need it for microseconds; each would
-     * else wait for the end of our time slice, which is of milliseconds.
+     * Sends chunks while the transport is ready, and returns true when all are sent.
+     * <p>Yields the CPU every few chunks. A command passes through several threads that each run
+     * for microseconds, and each would otherwise wait milliseconds for our time slice to expire.
      */
-    @SuppressWarnings("ThreadPriorityCheck") // nothing but time depends on it
+    @SuppressWarnings("ThreadPriorityCheck") // affects only latency
     private boolean send(Backup open) {
         for (int part = 0; part < PARTS_A_STEP && left > 0; part++) {
             boolean isFull = part % PARTS_AT_ONCE == 0 && !client.isReady();
@@ -168,7 +182,7 @@ final class SnapshotStream {
             int bytes = open.read(blob);
             if (bytes != length) {
                 throw new IllegalStateException(
-                        String.format(Locale.ROOT, "the snapshot ends %d bytes before its end", left - bytes));
+                        String.format(Locale.ROOT, "the snapshot is truncated: %d bytes are missing", left - bytes));
             }
             digest.update(blob);
             left -= bytes;
@@ -194,13 +208,15 @@ final class SnapshotStream {
         }
     }
 
-    /** False if there is no memory for it outside the heap: gRPC has closed the call then. */
+    /**
+     * Returns false if direct memory is exhausted, in which case gRPC has closed the call.
+     */
     private boolean sendPart(ByteString blob) {
         try {
             client.onNext(response(blob));
             return true;
         } catch (OutOfMemoryError outsideOfTheHeap) {
-            LOG.warn("snapshot not sent: {}", outsideOfTheHeap.getMessage());
+            LOG.warn("failed to send snapshot: {}", outsideOfTheHeap.getMessage());
             return false;
         }
     }
@@ -213,7 +229,9 @@ final class SnapshotStream {
                 .build();
     }
 
-    /** @param failure null if all is sent but the checksum */
+    /**
+     * @param failure null if only the checksum remains to be sent
+     */
     private void end(@Nullable RuntimeException failure) {
         boolean isCancelled;
         synchronized (this) {
@@ -228,7 +246,7 @@ final class SnapshotStream {
             return;
         }
         if (failure != null) {
-            LOG.warn("snapshot not sent", failure);
+            LOG.warn("failed to send snapshot", failure);
             client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
             return;
         }

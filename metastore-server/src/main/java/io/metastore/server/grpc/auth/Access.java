@@ -12,9 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authentication and authorization for all services. Any thread; never blocks.
- *
- * <p>While auth is off, callers are not identified and tokens are ignored.
+ * Authentication and authorization for all services. Thread-safe; never blocks.
+ * <p>While auth is disabled, callers are not identified and tokens are ignored.
  */
 public final class Access {
     private final AuthStore store;
@@ -22,7 +21,7 @@ public final class Access {
     private final Function<Attributes, @Nullable String> commonName;
 
     /**
-     * @param commonName the name in the certificate that a connection was verified by, null if there is none
+     * @param commonName returns the common name of a connection's verified certificate, or null
      */
     public Access(AuthStore store, Tokens tokens, Function<Attributes, @Nullable String> commonName) {
         this.store = store;
@@ -35,14 +34,16 @@ public final class Access {
         return connection.get(GrpcNegotiation.COMMON_NAME);
     }
 
-    /** One volatile read: all that a call costs while auth is off. */
+    /**
+     * One volatile read, which is the only cost per call while auth is disabled.
+     */
     public AuthState state() {
         return store.state();
     }
 
     /**
-     * The user whom the credentials identify. A token takes precedence over a certificate; without either it is nobody.
-     *
+     * The user whom the credentials identify. A token takes precedence over a certificate; without
+     * either the caller is anonymous.
      * @throws io.metastore.api.EtcdException INVALID_AUTH_TOKEN
      */
     public Caller callerOf(Credentials credentials, AuthState auth) {
@@ -63,15 +64,17 @@ public final class Access {
         return store.state().enabled() ? Credentials.current() : Credentials.NONE;
     }
 
-    /** As of now; nobody while auth is off. */
+    /**
+     * Identifies the caller with the current auth state. Anonymous while auth is disabled.
+     */
     public Caller callerOf(Credentials credentials) {
         AuthState auth = store.state();
         return auth.enabled() ? callerOf(credentials, auth) : Caller.NOBODY;
     }
 
     /**
-     * Fails if users or roles have changed since the caller was authorized: the read may have returned what he may no
-     * longer see.
+     * Fails if users or roles have changed since the caller was authorized: the read may have
+     * returned data that is no longer permitted.
      */
     public void requireUnchangedSince(@Nullable Caller caller) {
         if (caller != null
@@ -81,7 +84,9 @@ public final class Access {
         }
     }
 
-    /** As above, for who has kept the auth state and not the caller. */
+    /**
+     * The same check, given the auth state instead of the caller.
+     */
     public void requireUnchangedSince(AuthState auth) {
         AuthState now = store.state();
         if (now.enabled() && now.revision() != auth.revision()) {
@@ -96,7 +101,9 @@ public final class Access {
         }
     }
 
-    /** As for calls through the gateway: certificates do not count there. */
+    /**
+     * Requires the root role. As in the gateway, client certificates are ignored.
+     */
     public void requireAdminByHeader(@Nullable String authorization) {
         requireAdmin(Credentials.ofAuthorization(authorization));
     }

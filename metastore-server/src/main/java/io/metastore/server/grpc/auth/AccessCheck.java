@@ -9,15 +9,16 @@ import io.grpc.ServerInterceptor;
 import io.metastore.api.EtcdException;
 
 /**
- * Enforces {@link AccessRule}s that are about the method alone, and hands the credentials on to services that ask for more.
+ * Enforces the {@link AccessRule}s that depend only on the method, and passes the credentials to
+ * services that do further checks.
  */
 public final class AccessCheck implements ServerInterceptor {
     private final Access access;
     private final boolean handsOn;
 
     /**
-     * @param handsOn whether the service may need the credentials long after it was called: to call others in the caller's
-     *     name, or because a read comes first
+     * @param handsOn whether the service may need the credentials later: to make calls on the
+     * caller's behalf, or to authorize after a read
      */
     public AccessCheck(Access access, boolean handsOn) {
         this.access = access;

@@ -16,9 +16,9 @@ import java.util.Map;
 
 /**
  * What each method requires of its caller. A method without a rule is not served.
- *
- * <p>Rules about the method alone are enforced before its service sees the call ({@link AccessCheck}). Where the request
- * matters the service checks, in the same way as the command is checked when it is applied.
+ * <p>Rules that depend only on the method are enforced before its service sees the call ({@link
+ * AccessCheck}). The service enforces rules that depend on the request, with the same checks as at
+ * apply time.
  */
 public enum AccessRule {
     /** Anybody, even with an invalid token: this is where clients log in. */
@@ -27,7 +27,10 @@ public enum AccessRule {
     NO_BAD_TOKEN,
     /** Any authenticated user. */
     USER,
-    /** Any authenticated user; the service checks, as in etcd other refusals come first. */
+    /**
+     * Any authenticated user. The service checks this, because in etcd other errors take
+     * precedence.
+     */
     USER_OF_VALID,
     /** The root role. */
     ADMIN,
@@ -35,11 +38,15 @@ public enum AccessRule {
     ALARM,
     /** Permission on the keys in the request, or on those attached to its lease; the service checks. */
     KEYS,
-    /** The root role, or a user who asks about himself; the service checks. */
+    /**
+     * The root role, or a user who queries their own account; the service checks.
+     */
     SELF,
     /** The root role, which the service checks after it has validated the request. */
     ADMIN_OF_VALID,
-    /** Nothing by itself: the service makes other calls in the caller's name, and those are checked. */
+    /**
+     * No check of its own: the service makes calls on the caller's behalf, and those are checked.
+     */
     INNER_CALLS;
 
     private static final Map<String, AccessRule> BY_METHOD = new HashMap<>();

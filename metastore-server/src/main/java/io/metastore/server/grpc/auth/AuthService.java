@@ -57,16 +57,16 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * etcdserverpb.Auth (etcd: v3_server.go, server/auth/store.go). Changes go through the log with their passwords already
- * hashed. Everything else reads the published state behind the read gate.
+ * etcdserverpb.Auth (etcd: v3_server.go, server/auth/store.go). Changes go through the log with
+ * their passwords already hashed. Everything else reads the published state after passing the read
+ * gate.
  */
 public final class AuthService extends AuthGrpc.AuthImplBase {
     private final Parts parts;
     private final Logins logins;
 
     /**
-     * What the service is made of.
-     *
+     * The service's dependencies.
      * @param submit proposes a command
      */
     public record Parts(
@@ -90,7 +90,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
-        // All that is kept of the request while it waits.
+        // Retain only these fields of the request while it waits.
         String name = request.getName();
         String password = Passwords.beginning(request.getPassword());
         InetAddress from = Credentials.current().address();
@@ -99,7 +99,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    // ---- changes
+    // ---- mutations
 
     @Override
     public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> client) {
@@ -116,8 +116,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     /**
-     * The hash is always made here: one that the client sends is ignored. An empty password is hashed too, unless the user
-     * is to have none.
+     * Always hashes the password here and ignores a client-supplied hash. An empty password is
+     * hashed too, unless the user is created without a password.
      */
     @Override
     public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
@@ -138,7 +138,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /** Without a password the hash that the client sends is taken as it is. */
+    /**
+     * If the request has no password, its hash is stored as sent.
+     */
     @Override
     public void userChangePassword(
             AuthUserChangePasswordRequest request, StreamObserver<AuthUserChangePasswordResponse> client) {
@@ -160,12 +162,16 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /** Tools put ends of lines into base64, and Go skips them. */
+    /**
+     * Tools insert line breaks into base64, and Go's decoder skips them.
+     */
     private static String inOneLine(String base64) {
         return base64.replace("\n", "").replace("\r", "");
     }
 
-    /** Hashing takes long, so it is not done for those who may not change anything. */
+    /**
+     * Hashing is expensive, so the caller is authorized first.
+     */
     private CompletableFuture<String> withPassword(
             String password, Credentials caller, Supplier<CompletableFuture<String>> hash) {
         try {
@@ -236,8 +242,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     /**
-     * Fails unless the caller is an administrator. Checked behind the read gate, so that one who has just become
-     * administrator passes.
+     * Fails unless the caller is an administrator. Checked after the read gate, so that a role
+     * granted just before is visible.
      */
     private CompletableFuture<Void> admitted(Credentials credentials) {
         return behindTheGate().thenRun(() -> parts.access().requireAdmin(credentials));
@@ -249,7 +255,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
                 .thenApply(outcome -> parts.headers().at(outcome.orThrow().revision()));
     }
 
-    // ---- questions
+    // ---- queries
 
     @Override
     public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> client) {

@@ -14,19 +14,21 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client identifies itself with: a token sent with its call, or the certificate of its connection. {@link Access}
- * finds the user behind them each time it matters, in a stream again and again.
+ * A client's token or connection certificate. {@link Access} resolves them to a user at each check,
+ * so repeatedly for a stream.
  */
 public final class Credentials {
-    /** Where clients put their token, and where the gateway does (etcd: rpctypes/metadatafields.go). */
+    /**
+     * The token headers of clients and of the gateway (etcd: rpctypes/metadatafields.go).
+     */
     static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
-     * The common name in the certificate of a client that a service calls others for. No client can say it itself: the
-     * name of this header is made up by each process, and sent to nobody.
+     * Carries the certificate common name in calls made on a client's behalf. Clients cannot forge
+     * it: each process generates the header name and never reveals it.
      */
     private static final Metadata.Key<byte[]> COMMON_NAME =
             Metadata.Key.of("metastore-" + UUID.randomUUID() + "-bin", Metadata.BINARY_BYTE_MARSHALLER);
@@ -91,13 +93,17 @@ public final class Credentials {
                 .build();
     }
 
-    /** The client's address, also behind the gateway; null for one who comes by no network. */
+    /**
+     * The client's address, also for gateway calls; null for a non-network client.
+     */
     @Nullable
     InetAddress address() {
         return Origin.of(connection, headers).ip();
     }
 
-    /** Headers for a call that a service makes in the client's name. */
+    /**
+     * Headers for a call that a service makes on the client's behalf.
+     */
     public Metadata forwarded() {
         Metadata forwarded = new Metadata();
         String token = token();

@@ -15,49 +15,67 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slows down who guesses passwords. An address has an allowance of wrong ones, to which one is added each second, and so has the name
- * of a user, whether there is one or not. An address that has used up its own is refused. That of a user counts only for addresses that
- * have lately been wrong themselves: else anybody could lock out root.
- *
- * <p>A client with an outdated password sends it again and again, and must neither lock out its neighbours nor keep the comparisons
- * busy. So what was wrong is remembered, counts once, and need not be compared again. Any thread.
+ * Rate-limits password guessing. Each address and each user name, existing or not, has an allowance
+ * of failed logins that refills at one per second. An address that has exhausted its allowance is
+ * rejected. A user's limit applies only to addresses with a recent failure of their own; otherwise
+ * anybody could lock out root.
+ * <p>A client that keeps retrying an outdated password must neither lock out others at its address
+ * nor occupy the hashing threads. Wrong guesses are therefore cached, count once, and are not
+ * verified again. Thread-safe.
  */
 public final class LoginBackoff {
-    /** Of addresses, of users and of guesses. To push one out takes as many comparisons. */
+    /**
+     * The capacity of each cache: addresses, users and guesses. Evicting an entry takes this many
+     * password checks.
+     */
     static final int REMEMBERED = 10_000;
 
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** Also the longest that anybody waits. */
+    /**
+     * How long a failure counts as recent, and the maximum backoff.
+     */
     private static final long LATELY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final long allowanceNanos;
     private final LongSupplier nanoTime;
-    /** With a key that nobody knows: neither is a password kept, nor can two be made to look alike. */
+    /**
+     * Keyed with a secret, so that no password is retained and collisions cannot be crafted.
+     */
     private final HashFunction fingerprint;
 
-    /** When the allowance of each is whole again. */
+    /**
+     * The time at which each address's allowance is fully refilled.
+     */
     @GuardedBy("this")
     private final Map<InetAddress, Long> addresses = new Latest<>();
 
-    /** The same, by the fingerprints of their names. */
+    /**
+     * The same for users, keyed by name fingerprint.
+     */
     @GuardedBy("this")
     private final Map<Long, Long> users = new Latest<>();
 
     @GuardedBy("this")
     private final Set<Long> wrongGuesses = Collections.newSetFromMap(new Latest<>());
 
-    /** What is to become of a login. */
+    /**
+     * The decision on a login attempt.
+     */
     enum Verdict {
         COMPARE,
         WRONG_AGAIN,
         TOO_SOON
     }
 
-    /** A name and a password, and which state of the users they are compared with. */
+    /**
+     * A name, a password, and the version of the auth state that they are checked against.
+     */
     record Guess(String name, String password, long authRevision) {}
 
-    /** Forgets what was used longest ago. */
-    @SuppressWarnings("serial") // never written out
+    /**
+     * An LRU map.
+     */
+    @SuppressWarnings("serial") // never serialized
     private static final class Latest<K, V> extends LinkedHashMap<K, V> {
         Latest() {
             super(16, 0.75f, true);
@@ -70,8 +88,8 @@ public final class LoginBackoff {
     }
 
     /**
-     * @param allowance wrong passwords in a row, at least 1
-     * @param random must not be guessed
+     * @param allowance the permitted burst of wrong passwords, at least 1
+     * @param random must be unpredictable
      */
     public LoginBackoff(int allowance, LongSupplier nanoTime, RandomGenerator random) {
         this.allowanceNanos = allowance * PAUSE_NANOS;
@@ -79,7 +97,9 @@ public final class LoginBackoff {
         this.fingerprint = Hashing.sipHash24(random.nextLong(), random.nextLong());
     }
 
-    /** @param from null for who comes by no network */
+    /**
+     * @param from null for a non-network client
+     */
     Verdict judge(@Nullable InetAddress from, Guess guess) {
         if (from == null || !AddressLimit.isAccountable(from)) {
             return Verdict.COMPARE;
@@ -100,7 +120,9 @@ public final class LoginBackoff {
         return wholeAt != null && wholeAt - now > allowanceNanos - PAUSE_NANOS;
     }
 
-    /** A comparison has failed. Those that were begun together all count, and the pause is so much longer. */
+    /**
+     * Records a failed password check. Concurrent failures all count, and each extends the backoff.
+     */
     void wrong(@Nullable InetAddress from, Guess guess) {
         if (from == null || !AddressLimit.isAccountable(from)) {
             return;

@@ -20,27 +20,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who logs in: compares the password, and has a token issued, or agreed on where members remember tokens (etcd: v3_server.go,
- * Authenticate). Any thread; never blocks.
+ * Handles logins: verifies the password and issues a token, through the Raft log if members store
+ * tokens (etcd: v3_server.go, Authenticate). Thread-safe; never blocks.
  */
 final class Logins {
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
     /**
-     * A login is repeated if users or roles changed meanwhile; after so many attempts the client has to try again itself.
+     * A login is retried if users or roles changed meanwhile. After this many attempts the client
+     * must retry.
      */
     private static final int MAX_LOGIN_ATTEMPTS = 10;
-    /** Logins that wait for the comparison that another has begun. */
+    /**
+     * The maximum number of logins waiting for another login's password check.
+     */
     private static final int MAX_COMPANIONS = 10_000;
-    /** Who has a longer one does not wait for another's comparison: many could, and each would keep its name meanwhile. */
+    /**
+     * Logins with longer names do not share a password check, because each of many waiters would
+     * retain its name.
+     */
     private static final int LONGEST_SHARED_NAME = 1_000;
-    /** Anybody can send one of a MiB. */
+    /**
+     * An unauthenticated client can send a 1 MiB name.
+     */
     private static final int LONGEST_LOGGED_NAME = 256;
 
     private final AuthService.Parts parts;
 
     /**
-     * Comparisons under way, each for all who ask the same meanwhile: when a member comes back, all its clients log in at
-     * once, and most of them as few users.
+     * In-flight password checks, shared by identical logins. After a restart all clients log in at
+     * once, mostly as a few users.
      */
     private final Map<Guess, CompletableFuture<Boolean>> comparing = new ConcurrentHashMap<>();
 
@@ -51,10 +59,10 @@ final class Logins {
     }
 
     /**
-     * To be called behind the read gate.
-     *
-     * @param from the client's address; null for one who comes by no network
-     * @param password {@link Passwords#beginning} of it, which is kept while it waits
+     * Call after passing the read gate.
+     * @param from the client's address; null for a non-network client
+     * @param password the password's {@link Passwords#beginning}, which is retained while the login
+     * waits
      */
     CompletableFuture<AuthenticateResponse> logIn(@Nullable InetAddress from, String name, String password) {
         Guess guess = new Guess(name, password, parts.access().state().revision());

@@ -27,8 +27,8 @@ import io.metastore.server.grpc.wire.UnaryResponse;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * v3electionpb.Election: transactions and watches on this member; a candidate is a key, the oldest is the leader (etcd:
- * etcdserver/api/v3election, client/v3/concurrency/election.go).
+ * v3electionpb.Election, built on local transactions and watches. Each candidate is a key, and the
+ * oldest is the leader (etcd: etcdserver/api/v3election, client/v3/concurrency/election.go).
  */
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Channel member;
@@ -47,7 +47,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /** The header is that of the candidacy, not of the moment of winning. */
+    /**
+     * The response header is from the creation of the candidate's key, not from the moment it wins.
+     */
     private static CompletableFuture<CampaignResponse> campaign(
             LocalClient self, LockWaiter turn, CampaignRequest request, long lease) {
         ByteString key = turn.keyOf(lease);
@@ -96,7 +98,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     }
 
     /**
-     * Withdraws the candidate if its client has gone, so that it blocks nobody; after any other failure it keeps its place.
+     * Withdraws the candidate if its client cancelled, so that it does not block others. After any
+     * other failure it keeps its position.
      */
     private static CompletableFuture<Void> await(LocalClient self, LockWaiter turn, LeaderKey leader) {
         return turn.await(leader.getRev() - 1)

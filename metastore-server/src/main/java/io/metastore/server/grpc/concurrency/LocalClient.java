@@ -29,14 +29,16 @@ import io.metastore.storage.lease.Lease;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Calls that a service makes to this same member in the name of a client: with the client's credentials, and through every
- * check that the client's own calls go through. They are not bound to the call that caused them, which may be over while
- * something is still to be cleaned up.
- *
- * <p>A failure is what etcd's in-process client makes of it (etcd: etcdserver/api/v3client, client/v3 toErr).
+ * Makes in-process calls on a client's behalf, with the client's credentials and all the usual
+ * checks. The calls are detached from the originating call, because cleanup may outlive it.
+ * <p>Errors are mapped as in etcd's in-process client (etcd: etcdserver/api/v3client, client/v3
+ * toErr).
  */
 final class LocalClient {
-    /** Of a lease that a lock or a candidate did not bring (etcd: client/v3/concurrency/session.go). */
+    /**
+     * The TTL of the lease granted to a lock or campaign request that has none (etcd:
+     * client/v3/concurrency/session.go).
+     */
     private static final long SESSION_TTL_SECONDS = 60;
 
     private final Channel channel;
@@ -45,7 +47,9 @@ final class LocalClient {
         this.channel = channel;
     }
 
-    /** A client with the credentials of the call that the current thread has just taken in. */
+    /**
+     * Creates a client with the credentials of the current call.
+     */
     static LocalClient ofCaller(Channel member) {
         Metadata headers = Credentials.current().forwarded();
         AuditInterceptor.tellOrigin(headers);
@@ -67,7 +71,9 @@ final class LocalClient {
                 DeleteRangeRequest.newBuilder().setKey(key).build());
     }
 
-    /** The lease itself, or a new one where it is none. */
+    /**
+     * Returns the given lease, or grants one if none is given.
+     */
     CompletableFuture<Long> leaseOrNew(long lease) {
         return lease == Lease.NONE
                 ? call(
@@ -79,7 +85,9 @@ final class LocalClient {
                 : CompletableFuture.completedFuture(lease);
     }
 
-    /** Starts a watch; its listener is told everything, in order, and asks for each response. */
+    /**
+     * Starts a watch. The listener requests each response and receives all of them in order.
+     */
     LocalWatch watch(WatchCreateRequest request, LocalWatch.Listener listener) {
         return LocalWatch.open(channel, request, listener);
     }
@@ -105,7 +113,10 @@ final class LocalClient {
         return answer;
     }
 
-    /** etcd's client knows an error by its text and forgets its code; what it doesn't know it passes on. */
+    /**
+     * etcd's client recognizes an error by its text and drops its code. Unrecognized errors pass
+     * through.
+     */
     static StatusRuntimeException failureOf(Status status) {
         String text = status.getDescription();
         return text != null && text.startsWith("etcdserver: ")

@@ -14,19 +14,25 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 
 /**
- * One watch of a {@link LocalClient}. Responses come one at a time, each when the listener has asked for it: a listener
- * that cannot go on holds nothing but its place in history.
+ * A watch of a {@link LocalClient}. The listener requests responses one at a time, so a stalled
+ * listener retains only its position in the history.
  */
 final class LocalWatch extends ClientCall.Listener<WatchResponse> {
     private final ClientCall<WatchRequest, WatchResponse> call;
     private final Listener listener;
 
-    /** Who watches. Called one call after another, on any thread. */
+    /**
+     * Receives the watch's responses. Called serially, on any thread.
+     */
     interface Listener {
-        /** Events have come; the next come after {@link LocalWatch#next}. */
+        /**
+         * Delivers events. Call {@link LocalWatch#next} to receive more.
+         */
         void events(WatchResponse response);
 
-        /** The watch has ended, and not by {@link LocalWatch#close}. */
+        /**
+         * The watch was terminated by something other than {@link LocalWatch#close}.
+         */
         void ended(StatusRuntimeException why);
     }
 
@@ -51,7 +57,7 @@ final class LocalWatch extends ClientCall.Listener<WatchResponse> {
     }
 
     void close() {
-        call.cancel("no longer watched", null);
+        call.cancel("watch closed", null);
     }
 
     @Override
@@ -73,7 +79,10 @@ final class LocalWatch extends ClientCall.Listener<WatchResponse> {
         }
     }
 
-    /** As etcd's client understands it (etcd: client/v3/watch.go, WatchResponse.Err). */
+    /**
+     * Maps a cancellation to an error as etcd's client does (etcd: client/v3/watch.go,
+     * WatchResponse.Err).
+     */
     private static StatusRuntimeException reasonOf(WatchResponse response) {
         Status status = response.getCompactRevision() != 0
                 ? EtcdError.COMPACTED.status()

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * v3lockpb.Lock: nothing but transactions and watches on this member, so it knows no more than a client could (etcd:
+ * v3lockpb.Lock, built only on local transactions and watches, like a client-side lock (etcd:
  * etcdserver/api/v3lock, client/v3/concurrency/mutex.go).
  */
 public final class LockService extends LockGrpc.LockImplBase {
@@ -57,7 +57,10 @@ public final class LockService extends LockGrpc.LockImplBase {
         });
     }
 
-    /** Takes the last place, or finds the one that was taken with this lease before; and sees whose turn it is. */
+    /**
+     * Creates the caller's key at the tail of the queue, or finds this lease's existing key, and
+     * reads the current owner.
+     */
     private static TxnRequest enqueue(ByteString name, ByteString key, long lease) {
         RequestOp owner =
                 RequestOp.newBuilder().setRequestRange(LockWaiter.first(name)).build();

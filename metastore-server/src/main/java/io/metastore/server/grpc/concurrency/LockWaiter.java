@@ -15,15 +15,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of one caller in the queue for a name: each caller has a key under it, and it is the turn of the one whose key
- * was created first. A caller waits for the newest key before its own, then looks again, so that each key that goes wakes
- * one caller (etcd: client/v3/concurrency/key.go).
+ * One waiter in the queue of a lock or election. Each waiter has a key under the name, and the
+ * oldest key is the owner. A waiter watches its predecessor's key and then checks again, so each
+ * deletion wakes only one waiter (etcd: client/v3/concurrency/key.go).
  */
 final class LockWaiter {
     private final LocalClient member;
     private final ByteString prefix;
 
-    // The caller may go away on its own thread while the queue moves on another.
+    // Cancellation and queue progress may happen on different threads.
     private final Object lock = new Object();
 
     @GuardedBy("lock")
@@ -37,17 +37,24 @@ final class LockWaiter {
         this.prefix = prefix(name);
     }
 
-    /** Under it are the keys of all who queue for the name. */
+    /**
+     * The prefix of the keys of all waiters for the name.
+     */
     static ByteString prefix(ByteString name) {
         return name.concat(ByteString.copyFromUtf8("/"));
     }
 
-    /** The key of who queues with this lease; a lease below zero, which nobody can hold, is written as Go writes it. */
+    /**
+     * The waiter's key for a lease. A negative lease ID, which no client can hold, is formatted as
+     * in Go.
+     */
     ByteString keyOf(long lease) {
         return prefix.concat(ByteString.copyFrom(Long.toString(lease, 16), StandardCharsets.US_ASCII));
     }
 
-    /** Asks for the key whose turn it is. */
+    /**
+     * The request that reads the owner's key.
+     */
     static RangeRequest first(ByteString name) {
         return one(prefix(name), SortOrder.ASCEND).build();
     }
@@ -103,7 +110,9 @@ final class LockWaiter {
         return deleted;
     }
 
-    /** The caller is gone: whoever waits in {@link #await}, now or later, fails. */
+    /**
+     * Fails current and future calls of {@link #await}, because the caller has cancelled.
+     */
     void cancel() {
         Runnable stop;
         synchronized (lock) {
@@ -129,7 +138,9 @@ final class LockWaiter {
             this.deleted = deleted;
         }
 
-        /** Events may come before whoever opened the watch holds it. */
+        /**
+         * Events may arrive before the call that opens the watch returns.
+         */
         void started(LocalWatch opened) {
             watch.complete(opened);
         }

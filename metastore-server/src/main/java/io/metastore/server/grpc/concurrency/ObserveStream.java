@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client that observes an election (etcd: client/v3/concurrency/election.go, observe).
+ * One Election.Observe stream (etcd: client/v3/concurrency/election.go, observe).
  *
  * <pre>
- * ASKING who leads -> nobody: EXPECTING the first put under the prefix -> FOLLOWING the leader's key
- *                  -> somebody: FOLLOWING
- * FOLLOWING -> its key is deleted: ASKING
- * any       -> something fails, or the client goes: over
+ * ASKING for the leader -> none: EXPECTING the first put under the prefix -> FOLLOWING the leader's key
+ *                       -> found: FOLLOWING
+ * FOLLOWING -> the key is deleted: ASKING
+ * any state -> failure or cancellation: closed
  * </pre>
  *
- * <p>All fields belong to {@code turn}, in which everything runs that this class is told, from whatever thread. While the
- * client does not read, nothing more is taken from the watch.
+ * <p>All fields are confined to {@code turn}, which serializes callbacks from all threads. The watch is paused while
+ * the client does not read.
  */
 final class ObserveStream {
     private static final Logger LOG = LoggerFactory.getLogger(ObserveStream.class);
@@ -82,7 +82,10 @@ final class ObserveStream {
                 this::expected);
     }
 
-    /** Deletes say nothing here. The header is that of the one put, though the response may tell of later ones. */
+    /**
+     * Ignores deletes. The header has the revision of the put, even if the response includes later
+     * events.
+     */
     private void expected(WatchResponse response) {
         for (Event event : response.getEventsList()) {
             if (event.getType() == Event.EventType.PUT) {
@@ -148,7 +151,7 @@ final class ObserveStream {
                 });
             }
         });
-        // Whatever the watch tells waits for this turn to end, so it finds what is written here.
+        // Watch callbacks run after this task, so they see this assignment.
         opened[0] = mine;
         watch = mine;
         held = false;
@@ -158,7 +161,9 @@ final class ObserveStream {
         return !over && one == watch;
     }
 
-    /** Asks for the next response if the last was taken and the client reads. */
+    /**
+     * Requests the next watch response if the previous one was handled and the transport is ready.
+     */
     private void readOn() {
         if (held && watch != null && client.isReady()) {
             held = false;

@@ -19,11 +19,13 @@ import io.metastore.server.grpc.auth.Credentials;
 import java.util.function.Consumer;
 
 /**
- * Tells the audit log of the calls of services that are not called so often that they tell it themselves. A stream, which may
- * stay open for days, is told when its first request comes and when it ends, not for each message.
+ * Writes audit records for all services except the hot ones, which write their own. A stream may
+ * stay open for days, so it is recorded at its first request and when it closes, not per message.
  */
 public final class AuditInterceptor implements ServerInterceptor {
-    /** Of the call that the current thread has just taken in: the origin of calls that are made for it. */
+    /**
+     * The origin of the current call, for internal calls made on its behalf.
+     */
     private static final Context.Key<Consumer<Metadata>> ORIGIN = Context.key("metastore-origin");
 
     private final Auditor auditor;
@@ -32,7 +34,10 @@ public final class AuditInterceptor implements ServerInterceptor {
         this.auditor = auditor;
     }
 
-    /** Says in the headers of a call for whom it is made; nothing where there is no audit log. */
+    /**
+     * Adds the originating client to the headers of an internal call. Does nothing if auditing is
+     * disabled.
+     */
     public static void tellOrigin(Metadata headers) {
         Consumer<Metadata> origin = ORIGIN.get();
         if (origin != null) {

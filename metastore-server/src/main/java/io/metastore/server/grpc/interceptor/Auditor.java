@@ -9,7 +9,9 @@ import io.metastore.server.audit.Origin;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.Credentials;
 
-/** Begins the records of calls, and knows as whom they are checked. */
+/**
+ * Creates audit records and identifies their users.
+ */
 public final class Auditor {
     private final AuditLog log;
     private final Access access;
@@ -19,12 +21,17 @@ public final class Auditor {
         this.access = access;
     }
 
-    /** A call that begins now, of nobody as long as it is not known whose it is. */
+    /**
+     * Creates the record of a new call, which is anonymous until identified.
+     */
     public AuditRecord begin(ServerCall<?, ?> call, Metadata headers) {
         return log.begin(call.getMethodDescriptor().getFullMethodName(), Origin.of(call.getAttributes(), headers));
     }
 
-    /** Sets the user that the credentials are of now: nobody while auth is off, or where the token is not valid. */
+    /**
+     * Sets the record's user from the credentials. Anonymous if auth is disabled or the token is
+     * invalid.
+     */
     public void identify(AuditRecord record, Credentials credentials) {
         try {
             record.user(access.callerOf(credentials).user());

@@ -8,7 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.metastore.server.metrics.ClientVersions;
 
 /**
- * The metadata in which etcd's clients tell their version, read without making a string of it (etcd:
+ * The header in which etcd clients send their version, parsed without allocating a string (etcd:
  * rpctypes/metadatafields.go).
  */
 public final class ClientVersionHeader {

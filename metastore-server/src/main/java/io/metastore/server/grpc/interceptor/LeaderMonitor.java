@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends the streams that asked for a leader once this member has known none for some election timeouts in a row (etcd:
- * v3rpc/interceptor.go).
+ * Closes require-leader streams once this member has had no leader for several consecutive election
+ * timeouts (etcd: v3rpc/interceptor.go).
  */
 public final class LeaderMonitor implements AutoCloseable {
     private static final int MAX_CHECKS_WITHOUT_LEADER = 3;
@@ -21,14 +21,18 @@ public final class LeaderMonitor implements AutoCloseable {
 
     private @Nullable Future<?> checks;
 
-    /** Timer only. */
+    /**
+     * Confined to the timer thread.
+     */
     private int checksWithoutLeader;
 
     public LeaderMonitor(BooleanSupplier leaderKnown) {
         this.leaderKnown = leaderKnown;
     }
 
-    /** Looks once per election timeout, on the timer. */
+    /**
+     * Checks for a leader once per election timeout, on the timer.
+     */
     public static LeaderMonitor start(
             BooleanSupplier leaderKnown, ScheduledExecutorService timer, Duration electionTimeout) {
         LeaderMonitor monitor = new LeaderMonitor(leaderKnown);
@@ -41,7 +45,10 @@ public final class LeaderMonitor implements AutoCloseable {
         return leaderKnown.getAsBoolean();
     }
 
-    /** {@code lost} is told, on the timer's thread, when the leader has been away for too long. Must not block. */
+    /**
+     * Runs {@code lost} on the timer thread when there has been no leader for too long. It must not
+     * block.
+     */
     public void watch(Runnable lost) {
         streams.add(lost);
     }

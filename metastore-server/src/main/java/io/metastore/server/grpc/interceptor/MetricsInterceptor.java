@@ -18,7 +18,10 @@ import io.metastore.server.metrics.CallCounters;
 import io.metastore.server.metrics.CallMetrics;
 import org.jspecify.annotations.Nullable;
 
-/** Counts and times the calls of services that are not called so often that they do it themselves ({@code UnaryCalls}). */
+/**
+ * Counts and times the calls of all services except the hot ones, which do so themselves ({@code
+ * UnaryCalls}).
+ */
 public final class MetricsInterceptor implements ServerInterceptor {
     private final CallMetrics metrics;
     private final SlowCalls slow;

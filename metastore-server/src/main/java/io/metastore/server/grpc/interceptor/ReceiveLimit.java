@@ -26,7 +26,10 @@ public final class ReceiveLimit implements ServerInterceptor {
         this.checks = checks;
     }
 
-    /** Stands in the place of a request that could not be read. To all who hand requests on they are no more than objects. */
+    /**
+     * A placeholder for an unparsable request. The code that forwards requests treats them as plain
+     * objects.
+     */
     private record Unreadable(Status why) {}
 
     private record Reader<Q>(MethodType type, MethodDescriptor.Marshaller<Q> messages)
@@ -49,8 +52,9 @@ public final class ReceiveLimit implements ServerInterceptor {
     }
 
     /**
-     * The service, which must have this interceptor, with requests that cannot be read handed on to it. gRPC would end such a call
-     * with nothing that a client could understand, and write a stack trace into the log for each.
+     * Wraps a service so that unparsable requests reach this interceptor, which the service must
+     * have. gRPC would otherwise fail each such call with an unhelpful status and log a stack
+     * trace.
      */
     public static ServerServiceDefinition takingAll(ServerServiceDefinition service) {
         List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();

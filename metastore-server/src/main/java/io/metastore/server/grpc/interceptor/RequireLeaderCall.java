@@ -12,18 +12,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A stream whose client asked for a leader: it ends when this member has known none for too long, whatever the service
- * waits for, so that the client goes on elsewhere (etcd: v3rpc/interceptor.go). The service sees a cancelled call.
- *
- * <p>The service sends on threads of its own and the end comes on the monitor's, so both go through {@code turn}.
+ * A require-leader stream. It closes when this member has had no leader for too long, whatever the
+ * service is waiting for, so that the client can fail over (etcd: v3rpc/interceptor.go). The
+ * service sees a cancelled call.
+ * <p>The service sends on its own threads and the monitor closes on another, so {@code turn}
+ * serializes both.
  */
 final class RequireLeaderCall<Q, R> extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RequireLeaderCall.class);
 
     private final SynchronizationContext turn =
-            new SynchronizationContext((thread, failure) -> LOG.error("a stream with a leader failed", failure));
+            new SynchronizationContext((thread, failure) -> LOG.error("require-leader stream failed", failure));
 
-    // Written in turn.
+    // Written only by tasks of the serial executor.
     private boolean closed;
     private volatile boolean leaderLost;
 
@@ -55,7 +56,9 @@ final class RequireLeaderCall<Q, R> extends ForwardingServerCall.SimpleForwardin
         };
     }
 
-    /** The leader has been away for too long. */
+    /**
+     * Called when there has been no leader for too long.
+     */
     @Override
     public void run() {
         turn.execute(() -> end(EtcdError.NO_LEADER.status(), new Metadata(), true));
@@ -71,8 +74,9 @@ final class RequireLeaderCall<Q, R> extends ForwardingServerCall.SimpleForwardin
     }
 
     /**
-     * {@code SnapshotStream} changes the bytes of a message once this returns. Where another thread has its turn just then, the
-     * message may be sent after that; but all that others do in their turn is to end the call, so its client is told that it failed.
+     * {@code SnapshotStream} reuses a message's buffer once this returns. If another thread is
+     * running {@code turn}, the send may happen later. That is safe because other threads only
+     * close the call, so the client sees a failure.
      */
     @Override
     public void sendMessage(R message) {

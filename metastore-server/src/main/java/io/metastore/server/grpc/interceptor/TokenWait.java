@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds back a call whose token this member has yet to hear of. Clients take turns between members, and who has logged in
- * at the leader may be here before the log entry is (etcd: auth/simple_token.go, isValidSimpleToken).
+ * Delays a call whose token this member has not applied yet. Clients balance calls across members,
+ * so a token issued by the leader may arrive before its log entry (etcd: auth/simple_token.go,
+ * isValidSimpleToken).
  */
 public final class TokenWait implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(TokenWait.class);
@@ -42,7 +43,8 @@ public final class TokenWait implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        // Where the gate is open this member has heard of all tokens, and no call pays for a look at its own.
+        // If the read gate is open, this member has applied all tokens, so the token lookup is
+        // skipped.
         if (!access.state().enabled() || gate.isOpen()) {
             return next.startCall(call, headers);
         }
@@ -54,26 +56,28 @@ public final class TokenWait implements ServerInterceptor {
         }
         HeldCall<Q> held = new HeldCall<>();
         Runnable start = Context.current().wrap(() -> held.start(() -> next.startCall(call, headers)));
-        // Without a quorum the entry does not come, and the service refuses the token.
+        // Without a quorum the entry never arrives, and the service rejects the token.
         gate.linearizable(start, noQuorum -> start.run());
         return held;
     }
 
-    /** Some methods are open to all, and who needs a leader is told at once that there is none. */
+    /**
+     * Some methods need no token, and require-leader calls fail immediately if there is no leader.
+     */
     private boolean isAnsweredWithoutIt(ServerCall<?, ?> call, Metadata headers) {
         return AccessRule.of(call.getMethodDescriptor().getFullMethodName()) == AccessRule.OPEN
                 || (CallChecks.needsLeader(headers) && !leader.leaderKnown());
     }
 
     /**
-     * What the transport tells of a call before its service has begun, the service is told then. All goes through
-     * {@code turn}: the service asks for requests while it begins, and they come at once.
+     * Buffers transport callbacks and replays them when the service starts. All go through {@code
+     * turn}, because the service requests messages while it starts and they arrive immediately.
      */
     private static final class HeldCall<Q> extends ServerCall.Listener<Q> {
-        private final SynchronizationContext turn =
-                new SynchronizationContext((thread, failure) -> LOG.error("a call that was held back failed", failure));
+        private final SynchronizationContext turn = new SynchronizationContext(
+                (thread, failure) -> LOG.error("call failed after waiting for its token", failure));
 
-        // Used in turn.
+        // Accessed only by tasks of the serial executor.
         private final List<Consumer<ServerCall.Listener<Q>>> early = new ArrayList<>();
         private ServerCall.@Nullable Listener<Q> service;
 

@@ -40,11 +40,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * etcdserverpb.KV. Runs on the event loop of the call.
- *
- * <p>Checks are made in etcd's order: quota, shape, then agreement or the read gate (etcd: v3_server.go, v3rpc/key.go).
+ * <p>Checks are made in etcd's order: quota, validation, then the Raft proposal or the read gate
+ * (etcd: v3_server.go, v3rpc/key.go).
  */
 public final class KvService {
-    /** Of what can be deleted at once. With more a request has an entry to itself, which else holds up to 64. */
+    /**
+     * A request that needs more than this fraction of the delete memory limit gets its own Raft
+     * entry. Other entries batch up to 64 commands.
+     */
     private static final double SMALL_DELETION = 1.0 / 64;
 
     private final MvccStore store;
@@ -133,7 +136,9 @@ public final class KvService {
         reads.range(request, answer);
     }
 
-    /** @param deletion the share that the command has of what can be deleted at once */
+    /**
+     * @param deletion the fraction of the delete memory limit that the command needs
+     */
     private void submit(Command command, double deletion, Answer answer) {
         if (deletion > 1) {
             throw EtcdError.REQUEST_TOO_LARGE.exception();
@@ -155,9 +160,9 @@ public final class KvService {
     }
 
     /**
-     * Permissions are decided when the command is applied, on every member alike. Checking them here as well keeps commands
-     * out of the log that are certain to be refused. One that looks refused is checked again behind the read gate, as this
-     * member may not have applied the change yet that permits it.
+     * Every member checks permissions at apply time. Checking here as well keeps commands that are
+     * certain to be denied out of the log. A denied command is checked again after the read gate,
+     * because this member may not have applied the grant yet.
      */
     private void submitAsked(AuthState auth, Command command, double deletion, Answer answer) {
         Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
@@ -172,7 +177,7 @@ public final class KvService {
                         Command again = access.asked(answer.credentials(), command);
                         EtcdError refusal = again instanceof Command.Asked known ? refusal(now, known) : null;
                         if (refusal == null || alarms.anyActive()) {
-                            // An alarm comes before any permission.
+                            // Alarm errors take precedence over permission errors.
                             propose(again, deletion, answer);
                         } else {
                             answer.fail(refusal.exception());
@@ -189,8 +194,8 @@ public final class KvService {
     }
 
     /**
-     * The keys of a lease are left to the check at apply time: here, on the event loop, they might have to be read from
-     * disk.
+     * A lease's keys are checked only at apply time, because reading them could block the event
+     * loop on disk I/O.
      */
     private static List<Key> notRead(long lease) {
         return List.of();
@@ -209,7 +214,9 @@ public final class KvService {
         submit(command, 0, answer);
     }
 
-    /** The client is answered once the alarm is agreed on, so that it finds the alarm if it then asks for it. */
+    /**
+     * Responds only after the alarm is committed, so that the client sees it when it lists alarms.
+     */
     private void refuseForSpace(Answer answer) {
         space.raise().whenComplete((agreed, failure) -> answer.fail(EtcdError.NO_SPACE.exception()));
     }
@@ -271,7 +278,9 @@ public final class KvService {
         });
     }
 
-    /** For a request that is looked at. */
+    /**
+     * Describes the caller of a sampled request.
+     */
     private Traffic.Caller callerOf(Answer answer) {
         return new Traffic.Caller() {
             @Override
@@ -294,7 +303,9 @@ public final class KvService {
         return EncodedResponse.at(applied.revision(), headers, applied.body());
     }
 
-    /** Answers a call with the outcome of its command. */
+    /**
+     * Completes a call with the outcome of its command.
+     */
     private final class Replying implements OutcomeListener {
         private final Answer answer;
 

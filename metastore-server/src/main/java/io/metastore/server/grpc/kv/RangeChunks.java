@@ -8,8 +8,8 @@ import io.metastore.storage.mvcc.ResponseBody;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long range that is read in parts, all at one revision. How many keys a part has follows from the size of the one
- * before it, so that parts grow and shrink towards a size. For one thread at a time.
+ * Reads a large range in chunks at one revision. Each chunk's key count is derived from the
+ * previous chunk's size, so chunks converge on a target size. Not thread-safe.
  */
 final class RangeChunks {
     private static final int FIRST_KEYS = 10;
@@ -25,9 +25,8 @@ final class RangeChunks {
 
     /**
      * Counts the range.
-     *
      * @param query at a pinned revision
-     * @param targetBytes a part is between half and twice of it
+     * @param targetBytes chunks are between half and twice this size
      */
     RangeChunks(MvccStore store, RangeQuery query, int targetBytes) {
         this.store = store;
@@ -35,12 +34,14 @@ final class RangeChunks {
         this.targetBytes = targetBytes;
         this.count = store.count(query.range(), query.revision());
         this.left = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
-        // As in etcd a limit below zero asks for all at once, if it can be held.
+        // As in etcd, a negative limit requests a single chunk, if it fits in memory.
         this.keys = query.limit() < 0 ? Integer.MAX_VALUE : FIRST_KEYS;
         this.next = query.countOnly() ? null : query.range().start();
     }
 
-    /** The entries of the next part; none where only their number was asked for. */
+    /**
+     * Returns the next chunk's entries; none for a count-only request.
+     */
     ResponseBody read() {
         Key from = next;
         if (from == null) {
@@ -58,17 +59,23 @@ final class RangeChunks {
         return page.body();
     }
 
-    /** Whether all that was asked for has been read. */
+    /**
+     * Whether all requested keys have been read.
+     */
     boolean isComplete() {
         return next == null || left == 0;
     }
 
-    /** Whether the range goes on behind what has been read. */
+    /**
+     * Whether the range has keys after the last one read.
+     */
     boolean hasMore() {
         return next != null;
     }
 
-    /** Of the whole range, whatever the limit. */
+    /**
+     * The number of keys in the whole range, regardless of the limit.
+     */
     long count() {
         return count;
     }

@@ -41,10 +41,10 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * KV.RangeStream: a long range in parts, all at one revision, no faster than the client reads (etcd: v3rpc/key.go).
- *
- * <p>A part is read on the read pool when less than one of the usual size waits for the transport: so while one is on its way the
- * next is made, and no more for a client that does not read.
+ * KV.RangeStream: streams a large range in chunks at one revision, with flow control (etcd:
+ * v3rpc/key.go).
+ * <p>The read pool reads a chunk when less than one target-sized chunk is queued in the transport.
+ * Reading thus overlaps with sending, and stops for a stalled client.
  */
 public final class RangeStreamCalls {
     static final MethodDescriptor<Request<RangeRequest>, EncodedResponse> DESCRIPTOR =
@@ -71,9 +71,9 @@ public final class RangeStreamCalls {
     private final @Nullable Auditor audit;
 
     /**
-     * @param targetBytes the size that parts grow and shrink towards; a part is between half and twice of it
-     * @param budget for parts on their way out; a stream whose next does not fit ends
-     * @param audit null if there is none
+     * @param targetBytes the target chunk size; chunks are between half and twice this size
+     * @param budget memory for outbound chunks; a stream fails if its next chunk does not fit
+     * @param audit null if auditing is disabled
      */
     public RangeStreamCalls(
             MvccStore store,
@@ -116,7 +116,10 @@ public final class RangeStreamCalls {
         };
     }
 
-    /** One call. Its fields belong to whoever runs {@link #step}: one task at a time, guarded by {@code stepping}. */
+    /**
+     * One call. Its fields are confined to {@link #step}: one task at a time, guarded by {@code
+     * stepping}.
+     */
     private final class Stream extends ServerCall.Listener<Request<RangeRequest>> implements Runnable {
         private final ServerCall<Request<RangeRequest>, EncodedResponse> call;
         private final Metadata metadata;
@@ -133,7 +136,9 @@ public final class RangeStreamCalls {
         private boolean stepping;
         private boolean finished;
         private boolean headersSent;
-        /** Bytes of all parts so far. */
+        /**
+         * The total size of the chunks sent so far.
+         */
         private long sent;
         /** Bytes taken from the budget. */
         private long held;
@@ -207,7 +212,10 @@ public final class RangeStreamCalls {
             }
         }
 
-        /** The leader has been away for too long. The end may have to wait for a part that is being sent. */
+        /**
+         * Called when there has been no leader for too long. Closing may have to wait for a chunk
+         * that is being sent.
+         */
         @Override
         public void run() {
             try {
@@ -257,7 +265,9 @@ public final class RangeStreamCalls {
             }
         }
 
-        /** Reads the next part if nobody does, and the transport can take it. */
+        /**
+         * Reads the next chunk if no read is running and the transport is ready.
+         */
         private void goOn() {
             synchronized (this) {
                 if (!started || stepping || finished || !call.isReady()) {
@@ -332,7 +342,10 @@ public final class RangeStreamCalls {
             }
         }
 
-        /** For the newest part, and for what of those before may still wait: the transport was ready for another. */
+        /**
+         * Reserves memory for the latest chunk, plus the earlier bytes that a ready transport may
+         * still have queued.
+         */
         private void take(long bytes) {
             giveBack();
             long waiting = Math.min(sent, targetBytes) + bytes;

@@ -25,8 +25,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * KV's reads: through the gate if they are linearizable, then on the event loop where the answer is at hand, else on the read
- * pool. One object for each call, which also knows how long it takes.
+ * Serves KV reads. Linearizable reads first pass the read gate. A read runs on the event loop if
+ * its data is in memory, otherwise on the read pool. One object per call holds its state and
+ * timing.
  */
 public final class ReadCalls {
     private final MvccStore store;
@@ -54,12 +55,16 @@ public final class ReadCalls {
         this.metrics = metrics;
     }
 
-    /** A request that has been found well-formed. */
+    /**
+     * Serves a validated range request.
+     */
     void range(RangeRequest request, Answer answer) {
         start(request.getSerializable(), new RangeCall(RangeQuery.fromRequest(request), answer));
     }
 
-    /** A request that has been found well-formed, and reads only. */
+    /**
+     * Serves a validated read-only transaction.
+     */
     void txn(TxnRequest request, Answer answer) {
         start(TxnKind.isSerializable(request), new TxnCall(request, answer));
     }
@@ -78,10 +83,14 @@ public final class ReadCalls {
         return new CommandAccess(auth, caller, lease -> List.of());
     }
 
-    /** One call: runs behind the read gate, or accepts the failure of it. */
+    /**
+     * One call. Runs after the read gate opens, or receives the gate's failure.
+     */
     private abstract class Read implements Runnable, Consumer<Throwable> {
         final Answer answer;
-        /** At the gate, before it runs. */
+        /**
+         * Whether the read had to wait at the gate.
+         */
         boolean waits;
 
         private boolean isOver;
@@ -91,9 +100,8 @@ public final class ReadCalls {
         }
 
         /**
-         * Goes on behind the gate.
-         *
-         * @param caller null where nobody asks who it is
+         * Performs the read after the gate has opened.
+         * @param caller null if auth is disabled
          */
         abstract void read(@Nullable Caller caller);
 
@@ -156,7 +164,7 @@ public final class ReadCalls {
 
         @Override
         void read(@Nullable Caller caller) {
-            // Nothing has happened since the start of a read that did not wait and asked nobody.
+            // A read that neither waited nor authenticated can reuse its start time.
             readNanos = waits || caller != null ? System.nanoTime() : startNanos;
             isReading = true;
             RangeResult hot = store.rangeIfHot(query);
@@ -184,7 +192,9 @@ public final class ReadCalls {
         }
     }
 
-    /** Timed from behind the gate on, as in etcd (v3_server.go, Txn). */
+    /**
+     * Timed from when the read gate opens, as in etcd (v3_server.go, Txn).
+     */
     private final class TxnCall extends Read {
         private final TxnRequest request;
         private boolean isReading;

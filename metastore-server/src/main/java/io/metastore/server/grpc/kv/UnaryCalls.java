@@ -32,8 +32,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves unary calls whose answers are {@link EncodedResponse} bytes, with as little between the frame and the handler as gRPC
- * allows: the hot methods go through here.
+ * Serves the hot unary methods, whose responses are {@link EncodedResponse} bytes, with as few
+ * layers between frame and handler as gRPC allows.
  */
 public final class UnaryCalls {
     private final CallChecks checks;
@@ -44,8 +44,8 @@ public final class UnaryCalls {
     private final ClientVersionHeader version;
 
     /**
-     * @param budget for answers on their way out; one that does not fit is refused
-     * @param audit null if there is none
+     * @param budget memory for outbound responses; a call fails if its response does not fit
+     * @param audit null if auditing is disabled
      */
     public UnaryCalls(
             CallChecks checks, ResponseBudget budget, CallMetrics metrics, SlowCalls slow, @Nullable Auditor audit) {
@@ -57,7 +57,9 @@ public final class UnaryCalls {
         this.checks = checks;
     }
 
-    /** The caller's side of one call: answer or failure, once, on any thread. */
+    /**
+     * Completes one call with a response or an error, exactly once, from any thread.
+     */
     static final class Answer implements SlowCalls.Call {
         private final ServerCall<?, EncodedResponse> call;
         private final Metadata headers;
@@ -98,8 +100,7 @@ public final class UnaryCalls {
         }
 
         /**
-         * Whose call it is.
-         *
+         * Identifies the caller.
          * @throws io.metastore.api.EtcdException INVALID_AUTH_TOKEN
          */
         Caller caller(Access access, AuthState auth) {
@@ -145,7 +146,9 @@ public final class UnaryCalls {
             return true;
         }
 
-        /** Nothing more leaves for this call. */
+        /**
+         * Called when the call has nothing more to send.
+         */
         private synchronized void ended() {
             if (held > 0) {
                 shared.budget.give(held);
@@ -185,7 +188,9 @@ public final class UnaryCalls {
         }
     }
 
-    /** Tells the audit log of a call that was refused, perhaps before anybody asked whose it is. */
+    /**
+     * Audits a rejected call, whose caller may not have been identified yet.
+     */
     private static void tellEnd(
             @Nullable Auditor audit, @Nullable AuditRecord record, Credentials credentials, Status status) {
         if (audit != null && record != null) {
@@ -204,7 +209,7 @@ public final class UnaryCalls {
             long start = counters.started();
             version.count(headers, MethodDescriptor.MethodType.UNARY);
             AuditRecord record = audit == null ? null : audit.begin(call, headers);
-            call.request(2); // one message, and to notice a second
+            call.request(2); // the second is requested only to detect an extra message
             return new UnaryListener<>(call, headers, method, counters, start, record);
         };
     }

@@ -10,17 +10,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * One client's keep-alive call: a request, its answer, the next request. So a client that sends faster than it reads, or
- * than leases can be renewed, is held back by flow control and nothing piles up here.
- *
- * <p>READY for a request → BUSY until it is answered → READY, or WAITING while the client does not read. A half-close ends
- * the call with OK once all is answered; a failed renewal ends it with that failure.
+ * One LeaseKeepAlive stream. It reads the next request only after responding to the previous one,
+ * so nothing queues here: flow control throttles a client that sends faster than it reads or than
+ * leases can be renewed.
+ * <p>States: READY for a request → BUSY until the response → READY, or WAITING while the client
+ * does not read. A half-close completes the call with OK after the last response. A failed renewal
+ * fails the call with its error.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> client;
     private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
 
-    // An answer may come on another thread than the next event of the call.
+    // A response and the next gRPC callback may arrive on different threads.
     private final Object lock = new Object();
 
     @GuardedBy("lock")

@@ -43,26 +43,31 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** etcdserverpb.Lease. Grants and revokes go through the log, renewals to the one who counts the time. */
+/**
+ * etcdserverpb.Lease. Grants and revokes go through the log, renewals to the leader, which tracks
+ * lease expiry.
+ */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
-    /** Tries to find a free id; with 63 random bits the second is hardly ever needed. */
+    /**
+     * Attempts to find an unused ID. With 63 random bits a second attempt is very rare.
+     */
     private static final int MAX_ID_CHOICES = 10;
 
     private final Parts parts;
 
     /**
-     * What the service is made of.
-     *
+     * The service's dependencies.
      * @param submit proposes a command
-     * @param spaceCheck throws where there is no room for a command
-     * @param idsByRemaining the leases this member knows of, those that end first first
-     * @param count how many those are
-     * @param maxLeases with as many no other is granted
+     * @param spaceCheck throws if there is no space for a command
+     * @param idsByRemaining the leases known to this member, earliest expiry first
+     * @param count the number of those leases
+     * @param maxLeases grants are rejected at this count
      * @param keysOf the keys attached to a lease; may read the disk
-     * @param bound whether members have the memory to end a lease
-     * @param readers runs what may read the disk
-     * @param urgentReaders the same for renewals, which must not wait behind large reads: their leases would end
-     * @param randomId a source of ids; must not be guessed by its earlier ones
+     * @param bound checks that members have enough memory to revoke a lease
+     * @param readers runs tasks that may read the disk
+     * @param urgentReaders the same for renewals, whose leases could expire while queued behind
+     * large reads
+     * @param randomId a source of IDs; must be unpredictable
      */
     public record Parts(
             Function<Command, CompletableFuture<Outcome>> submit,
@@ -86,8 +91,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     /**
-     * Shorter leases could end before a new leader is found who knows of them: one and a half election timeouts, in whole
-     * heartbeats (etcd: server.go, minTTL).
+     * Shorter leases could expire before a new leader is elected: one and a half election timeouts,
+     * in whole heartbeats (etcd: server.go, minTTL).
      */
     public static long minTtlSeconds(Duration heartbeat, Duration electionTimeout) {
         long heartbeats = 3 * electionTimeout.dividedBy(heartbeat) / 2;
@@ -139,7 +144,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /** In the log, the end of one that is too large would end every member, and again at each start. */
+    /**
+     * Once committed, an oversized revoke would crash every member, and again on each restart.
+     */
     private CompletableFuture<Void> requireNotTooLarge(long id) {
         try {
             if (!parts.bound.hasManyKeys(id)) {
@@ -168,7 +175,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
     }
 
-    /** Before the log, so members may differ in their bounds; grants that are on their way are not counted. */
+    /**
+     * Checked before proposing, so members may have different limits. In-flight grants are not
+     * counted.
+     */
     private void requireRoomForLease() {
         if (parts.count.getAsInt() >= parts.maxLeases) {
             throw Status.RESOURCE_EXHAUSTED
@@ -183,7 +193,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller));
     }
 
-    /** The revision is that before the renewal, as etcd has it. */
+    /**
+     * As in etcd, the response has the revision from before the renewal.
+     */
     private CompletableFuture<LeaseKeepAliveResponse> renew(long id, Credentials caller) {
         LeaseKeepAliveResponse.Builder response =
                 LeaseKeepAliveResponse.newBuilder().setHeader(header()).setID(id);
@@ -193,8 +205,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     /**
-     * Answers what was checked against: at once while auth is off, and to administrators. For others what is attached
-     * to a lease may have to be read, so that leaves the event loop.
+     * Authorizes the call and returns the auth state used. Completes immediately if auth is
+     * disabled or the caller is an administrator. Otherwise it runs off the event loop, because it
+     * may read the lease's keys.
      */
     private CompletableFuture<AuthState> checked(
             Executor readers, Credentials credentials, Function<CommandAccess, @Nullable EtcdError> check) {
@@ -218,7 +231,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         }
     }
 
-    /** What there is no room for fails like any other read; thrown, it would end the call without a word of why. */
+    /**
+     * A rejected task fails the future like any other read error. Throwing would close the call
+     * without a reason.
+     */
     private static <T> CompletableFuture<T> readOn(Executor readers, Supplier<T> work) {
         try {
             return CompletableFuture.supplyAsync(work, readers);

@@ -13,10 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the watches of one stream may see. Its token counts while they are created; after that they are its user's, and last
- * as long as that may read what they watch, however long the token does.
- *
- * <p>Belongs to the stream's lane.
+ * Authorizes the watches of one stream. The token is checked when a watch is created. The watch
+ * then lasts as long as its user may read the range, even after the token expires.
+ * <p>Confined to the stream's lane (its serial executor).
  */
 final class AccessGuard implements WatchGuard {
     private static final Map<EtcdError, WatchCancelReason> REASONS = Map.of(

@@ -6,7 +6,9 @@ import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.Credentials;
 import io.metastore.storage.watch.WatchGuard;
 
-/** Who may watch what: asked once per stream, with what the client sent and how it is connected. */
+/**
+ * Creates the authorization guard of a watch stream, once, from its metadata and connection.
+ */
 @FunctionalInterface
 public interface WatchAccess {
     /** For members without access control. */

@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.Queue;
 
 /**
- * What a watch stream tells the audit log: each watch when it is answered that it was created, refused or has ended, and the
- * end of the stream, with which all its watches end. Belongs to the stream's lane.
+ * Audits a watch stream: each created, rejected or cancelled watch when its response is sent, and
+ * the close of the stream, which cancels all its watches. Confined to the stream's lane (its serial
+ * executor).
  */
 final class WatchAudit {
     private final Auditor auditor;
@@ -31,14 +32,18 @@ final class WatchAudit {
         auditor.identify(stream, credentials);
     }
 
-    /** The user is found for each watch: it may have changed since the stream began. */
+    /**
+     * Identifies the user for each watch, because it may have changed since the stream opened.
+     */
     void asked(WatchCreateRequest request) {
         AuditRecord create = stream.part("create").request(request);
         auditor.identify(create, credentials);
         asked.add(create);
     }
 
-    /** Requests are answered in their order. */
+    /**
+     * Responses come in request order.
+     */
     void answered(WatchReply reply) {
         if (reply.isCreated()) {
             AuditRecord create = asked.poll();
@@ -63,7 +68,9 @@ final class WatchAudit {
                 .end(reason == null ? Status.Code.OK : Status.Code.CANCELLED);
     }
 
-    /** The first of what ends it counts. What was asked for and not yet answered ends with it. */
+    /**
+     * Records only the first close status. Pending requests get the same status.
+     */
     void closed(Status.Code code) {
         asked.forEach(create -> create.end(code));
         asked.clear();

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /** etcdserverpb.Watch: one {@link WatchStream} per call, on the event loop of its connection. */
 public final class WatchService implements AutoCloseable {
-    /** Written by hand: header, then what the hub made, with the events' bytes shared by all who get them. */
+    /**
+     * Responses are encoded by hand: the header, then the hub's body, whose event bytes all
+     * recipients share.
+     */
     static final MethodDescriptor<Request<WatchRequest>, EncodedResponse> WATCH = WatchGrpc.getWatchMethod().toBuilder(
                     Request.marshaller(MethodType.BIDI_STREAMING, WatchRequest.getDefaultInstance()),
                     EncodedResponse.MARSHALLER)
@@ -38,12 +41,13 @@ public final class WatchService implements AutoCloseable {
     private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
 
     /**
-     * What the service is made of.
-     *
-     * @param shared the lane of calls that have no event loop; must run its tasks one after another
-     * @param progressInterval how often quiet watches that asked for it are told the revision
-     * @param maxMessageBytes largest request; also where responses are split for watches that asked for it
-     * @param audit null if there is none
+     * The service's dependencies.
+     * @param shared the executor for calls without an event loop; must run tasks serially
+     * @param progressInterval the interval of progress notifications for idle watches that
+     * requested them
+     * @param maxMessageBytes the maximum request size, and the fragment size for watches that
+     * enable fragmentation
+     * @param audit null if auditing is disabled
      */
     public record Parts(
             WatchHub hub,
@@ -103,12 +107,16 @@ public final class WatchService implements AutoCloseable {
         return new ServerCall.Listener<>() {};
     }
 
-    /** Any thread: permissions have changed, so watches that they no longer allow end. */
+    /**
+     * Cancels the watches that a permission change no longer allows. Thread-safe.
+     */
     public void recheck() {
         streams.forEach(WatchStream::recheck);
     }
 
-    /** Ends all streams as a server does that goes away: clients resume elsewhere. */
+    /**
+     * Closes all streams as on server shutdown, so that clients resume on another member.
+     */
     @Override
     public void close() {
         streams.forEach(stream -> stream.end(EtcdError.STOPPED.status()));

@@ -31,18 +31,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's watch call: open until the client cancels, the connection dies or the server ends it, then closed for
- * good.
- *
- * <p>All fields belong to the lane, the event loop of the connection; gRPC's callbacks only hand it tasks. What waits for
- * the client waits in {@link StreamWatches}, with a bound; here something is written only while the transport asks for it,
- * and a request is read only while the answers to the earlier ones are being taken.
+ * One Watch call. It stays open until the client cancels, the connection drops or the server closes
+ * it.
+ * <p>All fields are confined to the lane, the connection's event loop; gRPC callbacks only submit
+ * tasks to it. {@link StreamWatches} buffers pending responses, up to a limit. This class writes
+ * only while the transport is ready, and reads requests only while the client consumes earlier
+ * responses.
  */
 final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> implements WatchSubscriber {
     private static final Logger LOG = LoggerFactory.getLogger(WatchStream.class);
-    /** The client sees at most so much more than the interval between two periodic progress responses. */
+    /**
+     * The maximum jitter added to the interval between periodic progress notifications.
+     */
     private static final int PROGRESS_JITTER_PERCENT = 10;
-    /** Clients open the stream anew after it, and log in if they have a password; others are then refused. */
+    /**
+     * Makes clients reopen the stream and log in if they have a password. Other clients are then
+     * rejected.
+     */
     private static final Status LOG_IN = Status.UNAVAILABLE.withDescription(EtcdError.USER_EMPTY.text());
 
     private final WatchService.Parts parts;
@@ -55,7 +60,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     private final @Nullable WatchAudit audit;
     private final Consumer<WatchStream> whenClosed;
 
-    @SuppressWarnings("UnnecessaryLambda") // told and forgotten by its identity
+    @SuppressWarnings("UnnecessaryLambda") // registered and removed by identity
     private final Runnable onLeaderLost = () -> end(EtcdError.NO_LEADER.status());
 
     private @Nullable StreamWatches watches;
@@ -95,12 +100,14 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         });
     }
 
-    /** Any thread. */
+    /**
+     * Thread-safe.
+     */
     private void onLane(Runnable work) {
         try {
             lane.execute(() -> guarded(work));
         } catch (RejectedExecutionException stopped) {
-            // The event loops are gone, and the connection with them.
+            // The event loops have shut down, which also closed the connection.
         }
     }
 
@@ -113,7 +120,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         }
     }
 
-    // ---- what gRPC tells
+    // ---- gRPC callbacks
 
     @Override
     public void onMessage(Request<WatchRequest> received) {
@@ -142,7 +149,9 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         });
     }
 
-    /** A client that has closed its side still gets events, as in etcd. */
+    /**
+     * As in etcd, a half-closed stream still receives events.
+     */
     @Override
     public void onHalfClose() {}
 
@@ -195,7 +204,9 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         }
     }
 
-    /** Any thread. */
+    /**
+     * Thread-safe.
+     */
     void recheck() {
         onLane(() -> {
             if (closed || watches == null) {
@@ -209,7 +220,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         });
     }
 
-    // ---- what the hub asks
+    // ---- watch hub callbacks
 
     @Override
     public Executor lane() {
@@ -243,9 +254,11 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         replies.send();
     }
 
-    // ---- the end
+    // ---- closing
 
-    /** Any thread. */
+    /**
+     * Thread-safe.
+     */
     void end(Status status) {
         onLane(() -> finish(status));
     }

@@ -14,10 +14,9 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An answer as bytes: the header field, then everything behind it, already in wire form.
- *
- * <p>All of etcd's answers have their header in field 1, so header bytes followed by the body that the store assembled
- * from stored bytes are the message.
+ * A response in wire format: the header field followed by the body.
+ * <p>Every etcd response has its header in field 1, so the header bytes plus the body that the
+ * store assembled from stored bytes form a valid message.
  */
 public final class EncodedResponse {
     private final long revision;
@@ -26,8 +25,7 @@ public final class EncodedResponse {
     private final @Nullable ResponseBatch batch;
 
     /**
-     * A reply of these parts, which are not copied and must not change.
-     *
+     * Wraps a header and a body, which are not copied and must not change.
      * @param header field 1 of the message, tag and length included; may be empty
      */
     public EncodedResponse(byte[] header, ResponseBody body) {
@@ -41,27 +39,37 @@ public final class EncodedResponse {
         this.batch = batch;
     }
 
-    /** A reply with a header that tells this revision. */
+    /**
+     * Creates a response whose header has this revision.
+     */
     public static EncodedResponse at(long revision, ResponseHeaders headers, ResponseBody body) {
         return new EncodedResponse(revision, headers.field(revision), body, null);
     }
 
-    /** This reply as the first of the batch, which is told when it has been written. */
+    /**
+     * Makes this response the first of a batch, which is notified once the response is written.
+     */
     EncodedResponse leading(ResponseBatch others) {
         return new EncodedResponse(revision, header, body, others);
     }
 
-    /** Null unless this reply leads one. */
+    /**
+     * Null unless this response is the first of a batch.
+     */
     public @Nullable ResponseBatch batch() {
         return batch;
     }
 
-    /** As its header tells; 0 for a reply that was not made with {@link #at}. */
+    /**
+     * The header's revision; 0 unless created with {@link #at}.
+     */
     public long revision() {
         return revision;
     }
 
-    /** In bytes; too many for a message if the body was. */
+    /**
+     * The size in bytes. It exceeds the maximum message size if the body does.
+     */
     public long size() {
         return header.length + body.size();
     }
@@ -71,7 +79,9 @@ public final class EncodedResponse {
         body.writeTo(target);
     }
 
-    /** The message's bytes in one piece, for those who want to parse it. */
+    /**
+     * Returns the message as one array, for parsing.
+     */
     public byte[] toByteArray() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(Math.toIntExact(size()));
         try {
@@ -86,7 +96,9 @@ public final class EncodedResponse {
         return tagSize + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }
 
-    /** Replies leave the server only: reading one from the wire is nobody's business here. */
+    /**
+     * Serializes only, because the server never parses responses.
+     */
     public static final MethodDescriptor.Marshaller<EncodedResponse> MARSHALLER = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(EncodedResponse reply) {
@@ -95,7 +107,7 @@ public final class EncodedResponse {
 
         @Override
         public EncodedResponse parse(InputStream stream) {
-            throw new UnsupportedOperationException("replies are only written");
+            throw new UnsupportedOperationException("responses cannot be parsed by this marshaller");
         }
     };
 

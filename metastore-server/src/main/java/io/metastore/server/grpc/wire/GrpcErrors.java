@@ -19,7 +19,9 @@ public final class GrpcErrors {
 
     private GrpcErrors() {}
 
-    /** What the client is told of a failure; catalogue code and text where etcd has one. */
+    /**
+     * Maps a failure to a status, with etcd's code and text if etcd defines the error.
+     */
     public static Status statusOf(Throwable failure) {
         Throwable cause = rootOf(failure);
         if (cause instanceof EtcdException known) {
@@ -44,8 +46,8 @@ public final class GrpcErrors {
     }
 
     /**
-     * Sends a message, and answers whether there was memory for it outside the heap: gRPC has closed the call where there was
-     * none. Thrown on, that would end a thread that the member cannot do without.
+     * Sends a message. Returns false if direct memory is exhausted, in which case gRPC has closed
+     * the call. Propagating that error would kill a thread that the member depends on.
      */
     public static <R> boolean send(ServerCall<?, R> call, R message) {
         try {
@@ -56,15 +58,17 @@ public final class GrpcErrors {
         }
     }
 
-    /** How grpc-go refuses a request message that is larger than it takes in. */
+    /**
+     * grpc-go's status for an oversized request.
+     */
     public static Status tooLarge(int bytes, int maxBytes) {
         return Status.RESOURCE_EXHAUSTED.withDescription(
                 String.format(Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, maxBytes));
     }
 
     /**
-     * How grpc-go refuses a request that cannot be read: what is no message, and what was compressed and is damaged, or too large
-     * when it is unpacked. Of streams it says the same in other words.
+     * grpc-go's status for an unreadable request: malformed, corrupt compressed data, or too large
+     * after decompression. The text differs for streams.
      */
     public static Status unreadable(MethodType type, Exception failure) {
         if (failure instanceof StatusRuntimeException told

@@ -3,8 +3,8 @@ package io.metastore.server.grpc.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header field of responses that follow each other. Those that one event has for many watches tell the same, so it
- * is encoded for the first of them. Belongs to one thread.
+ * Caches the encoded header of consecutive responses. One event sent to many watches has the same
+ * header each time, so it is encoded once. Not thread-safe.
  */
 public final class RepeatedHeader {
     private final ResponseHeaders headers;
@@ -16,7 +16,9 @@ public final class RepeatedHeader {
         this.headers = headers;
     }
 
-    /** As {@link ResponseHeaders#field(long)}; must not be changed. */
+    /**
+     * Like {@link ResponseHeaders#field(long)}. The caller must not modify the array.
+     */
     public byte[] field(long revisionNow) {
         long termNow = headers.term();
         byte[] known = field;

@@ -17,21 +17,25 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as it came in: its message, or why it is none. A marshaller that throws would end the call with nothing that a
- * client could understand.
- *
- * @param message null if it is refused
- * @param refusal null if it is not
- * @param bytes its size on the wire
+ * A received request: the parsed message or the reason for rejecting it. If the marshaller threw
+ * instead, the call would fail with an unhelpful status.
+ * @param message null if rejected
+ * @param refusal null if accepted
+ * @param bytes the size on the wire
  */
 public record Request<Q extends MessageLite>(
         @Nullable Q message, @Nullable Status refusal, int bytes) {
-    /** A transaction within nothing but the limits of operations nests this deep in messages; Java's stack allows it. */
+    /**
+     * A transaction within the operation limit can nest messages this deep, which the Java stack
+     * can handle.
+     */
     private static final int MAX_MESSAGE_DEPTH = 300;
 
     private static final String TOO_DEEP = "too many levels of nesting";
 
-    /** Why there is no message. */
+    /**
+     * The reason for the rejection.
+     */
     public Status why() {
         return refusal == null ? Status.INTERNAL : refusal;
     }
@@ -39,12 +43,12 @@ public record Request<Q extends MessageLite>(
     /** Reads the requests of a method of this type. Byte fields share the request's array. */
     public static <Q extends MessageLite> MethodDescriptor.Marshaller<Request<Q>> marshaller(
             MethodType type, Q prototype) {
-        @SuppressWarnings("unchecked") // a message's parser makes messages of its kind
+        @SuppressWarnings("unchecked") // a message's parser returns the same type
         Parser<Q> parser = (Parser<Q>) prototype.getParserForType();
         return new MethodDescriptor.Marshaller<>() {
             @Override
             public InputStream stream(Request<Q> request) {
-                throw new UnsupportedOperationException("requests are only read");
+                throw new UnsupportedOperationException("requests cannot be serialized by this marshaller");
             }
 
             @Override
@@ -69,7 +73,7 @@ public record Request<Q extends MessageLite>(
         int read = stream.readNBytes(bytes, 0, bytes.length);
         if (read < bytes.length) {
             throw new EOFException(
-                    String.format(Locale.ROOT, "a message of %d bytes ends after %d", bytes.length, read));
+                    String.format(Locale.ROOT, "a message of %d bytes is truncated after %d", bytes.length, read));
         }
         return bytes;
     }
@@ -87,7 +91,10 @@ public record Request<Q extends MessageLite>(
         }
     }
 
-    /** What nests deeper than any allowed transaction has too many operations, whatever its limit. */
+    /**
+     * A transaction that exceeds the nesting limit is reported as having too many operations,
+     * whatever the operation limit.
+     */
     private static Status refusalOf(MethodType type, InvalidProtocolBufferException malformed) {
         String why = String.valueOf(malformed.getMessage());
         return why.contains(TOO_DEEP) ? EtcdError.TOO_MANY_OPS.status() : GrpcErrors.unreadable(type, malformed);

@@ -11,22 +11,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replies of one call that are there at the same time, and leave in one buffer. For each message gRPC makes a buffer, a
- * command and promises, and takes them through the pipeline: for a small one that is most of what it costs.
- *
- * <p>On the wire messages follow each other, each behind its prefix; how many are in a frame does not matter. gRPC's
- * library cannot be given several. So it is given the first, whose buffer {@link ConnectionBuffers} makes large enough
- * for all, and as soon as it has written that one the others are written behind it. gRPC promises neither that it asks
- * the connection's allocator for the buffer, nor that it sends all that is in it. The former is looked at each time:
- * unless the first stands there, alone and as it is, the others are sent one by one, as with compression. The latter is
- * shown by {@code ResponseBatchTest}, which also fails where a new version of gRPC has them sent one by one.
- *
- * <p>In process there is no buffer, and each is sent when it is added. Belongs to the lane of its call.
+ * Sends several responses of one call in one buffer. For each message gRPC allocates a buffer, a
+ * command and promises and passes them through the pipeline, which dominates the cost of small
+ * messages.
+ * <p>On the wire, length-prefixed messages are concatenated regardless of frame boundaries, but
+ * grpc-java accepts only one at a time. So gRPC gets the first, {@link ConnectionBuffers} enlarges
+ * its buffer, and the rest are appended once gRPC has written it.
+ * <p>This relies on two things that gRPC does not guarantee. First, that it uses the connection's
+ * allocator. This is checked on each send: unless the buffer holds exactly the unmodified first
+ * message, the rest are sent individually, as happens with compression. Second, that it sends the
+ * whole buffer. {@code ResponseBatchTest} verifies this, and also fails if a gRPC upgrade disables
+ * batching.
+ * <p>In-process calls have no buffer and send each response immediately. Confined to the call's
+ * lane (its serial executor).
  */
 public final class ResponseBatch {
-    /** With prefixes: a DATA frame for clients that do not take larger ones. A larger reply is sent by itself. */
+    /**
+     * The batch limit including prefixes: one DATA frame of the size that all clients accept. A
+     * larger response is sent alone.
+     */
     static final int MAX_BYTES = 16 << 10;
-    /** What is in front of each message: whether it is compressed, and its length. */
+    /**
+     * gRPC's message prefix: the compression flag and the length.
+     */
     static final int PREFIX_BYTES = 5;
 
     private static final int UNCOMPRESSED = 0;
@@ -37,7 +44,7 @@ public final class ResponseBatch {
     private final List<EncodedResponse> replies = new ArrayList<>();
     private long bytes;
 
-    // While they are sent.
+    // Used only during a send.
     private int sent;
     private long followingBytes;
     private ConnectionBuffers.@Nullable Room room;
@@ -48,8 +55,8 @@ public final class ResponseBatch {
     }
 
     /**
-     * Takes one more, and sends what is enough for a frame. False if there was no memory for that outside the heap, and
-     * the call is closed.
+     * Adds a response, and sends the batch when it fills a frame. Returns false if direct memory is
+     * exhausted and the call is closed.
      */
     public boolean add(EncodedResponse reply) {
         if (buffers == null) {
@@ -64,7 +71,9 @@ public final class ResponseBatch {
         return bytes < MAX_BYTES || send();
     }
 
-    /** Sends what was added and is still here. False as with {@link #add}. */
+    /**
+     * Sends the pending responses. Returns false as {@link #add} does.
+     */
     public boolean send() {
         boolean open = replies.isEmpty() || sendFirst();
         while (open && sent < replies.size()) {
@@ -76,7 +85,9 @@ public final class ResponseBatch {
         return open;
     }
 
-    /** And all others with it, if gRPC does as it is expected to. */
+    /**
+     * Sends the first response, and with it the rest if gRPC behaves as expected.
+     */
     private boolean sendFirst() {
         EncodedResponse first = replies.get(0);
         sent = 1;
@@ -93,7 +104,9 @@ public final class ResponseBatch {
         }
     }
 
-    /** gRPC has just written the first, of so many bytes. */
+    /**
+     * Appends the other responses after gRPC has written the first.
+     */
     void follow(int firstBytes) throws IOException {
         ByteBuf buffer = room == null ? null : room.buffer();
         if (buffer == null || !holdsOnly(buffer, firstBytes)) {
@@ -117,7 +130,9 @@ public final class ResponseBatch {
                 && buffer.getInt(start + 1) == messageBytes;
     }
 
-    /** Counts those that have left with the first, which its call has counted like any message. */
+    /**
+     * Counts the appended responses. The call has already counted the first.
+     */
     public void countFollowing(CallCounters calls) {
         calls.sent(sent - 1, followingBytes);
     }

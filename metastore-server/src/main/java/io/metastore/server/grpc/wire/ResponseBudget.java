@@ -3,12 +3,14 @@ package io.metastore.server.grpc.wire;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Memory for answers on their way out. An answer is copied to the transport as a whole, however slowly its client reads, so
- * what many clients may leave there must have a bound. Large ones have one of their own, so that they do not use up the room
- * of all others. Any thread.
+ * Limits the memory of outbound responses. A response is copied to the transport whole, however
+ * slowly its client reads, so the total needs a bound. Large responses have a separate limit so
+ * that they cannot starve the others. Thread-safe.
  */
 public final class ResponseBudget {
-    /** What is smaller is not counted. */
+    /**
+     * Smaller responses are not counted.
+     */
     public static final long LEAST_BYTES = 16 << 10;
 
     private static final long LARGE_BYTES = 1 << 20;
@@ -17,7 +19,9 @@ public final class ResponseBudget {
     private final AtomicLong large = new AtomicLong();
     private final AtomicLong others = new AtomicLong();
 
-    /** @param maxBytes for large answers, and as much again for the others */
+    /**
+     * @param maxBytes the limit for large responses; the others have a separate, equal limit
+     */
     public ResponseBudget(long maxBytes) {
         this.maxBytes = maxBytes;
     }
@@ -26,7 +30,9 @@ public final class ResponseBudget {
         return bytes >= LARGE_BYTES ? large : others;
     }
 
-    /** False if too much is held already; the first is always let through. */
+    /**
+     * Returns false if the budget is exhausted. An unused budget admits a response of any size.
+     */
     public boolean take(long bytes) {
         AtomicLong held = heldBySuchAs(bytes);
         long before = held.get();

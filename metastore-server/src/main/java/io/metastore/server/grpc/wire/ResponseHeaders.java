@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.LongSupplier;
 
-/** Makes the response header of this member: who answers, in which term, at which revision (etcd: semantics of headers). */
+/**
+ * Builds the response header of this member: cluster ID, member ID, term and revision (etcd:
+ * semantics of headers).
+ */
 public final class ResponseHeaders {
     private static final int HEADER_TAG = (1 << 3) | 2;
     private static final int REVISION_TAG = 3 << 3;
@@ -18,7 +21,7 @@ public final class ResponseHeaders {
     private final byte[] ids;
 
     /**
-     * @param term the current raft term, read for each answer
+     * @param term the current Raft term, read for each response
      */
     public ResponseHeaders(long clusterId, long memberId, LongSupplier term) {
         this.clusterId = clusterId;

@@ -4,14 +4,16 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Ends a unary call with what a future brought. */
+/**
+ * Completes a unary call with the result of a future.
+ */
 public final class UnaryResponse {
 
     private UnaryResponse() {}
 
     public static <T> void send(StreamObserver<T> client, @Nullable T response, @Nullable Throwable failure) {
         if (client instanceof ServerCallStreamObserver<T> call && call.isCancelled()) {
-            return; // nobody is there to read it
+            return; // the client is gone
         }
         if (failure != null || response == null) {
             Throwable why = failure == null ? new IllegalStateException("no answer") : failure;

@@ -4,10 +4,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An agreed entry on its way into the state.
+ * A committed entry that is about to be applied.
  *
- * @param data a view of its own, not to be changed
- * @param proposal where this member proposed it and still waits for it, else null
+ * @param data a separate view of the payload; do not modify the bytes
+ * @param proposal the pending proposal if this member made it, otherwise null
  */
 public record CommittedEntry(
         long index, long term, ByteBuffer data, @Nullable Proposal proposal) {}

@@ -9,11 +9,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a second member, in this process or another, from the same files: locks the file {@code lock} beside them. */
+/** Locks the file {@code lock} in a directory, so that no other member, in any process, can use the directory. */
 public final class DirectoryLock implements AutoCloseable {
     /**
-     * What this process holds, by real paths. Static because to POSIX the lock is the process's: it ends as soon as anything in the
-     * process closes the file, though another channel has locked it. So a file that is held here must not even be opened.
+     * Real paths locked by this process. Static because a POSIX lock belongs to the process: closing any channel to the
+     * file releases it. A locked file must therefore not be opened again.
      */
     private static final ConcurrentMap<Path, DirectoryLock> HELD = new ConcurrentHashMap<>();
 
@@ -32,7 +32,7 @@ public final class DirectoryLock implements AutoCloseable {
         return lock;
     }
 
-    /** Locks a directory that is there; null if somebody else has. */
+    /** Locks an existing directory; returns null if it is already locked. */
     public static @Nullable DirectoryLock tryAcquire(Path dir) throws IOException {
         DirectoryLock lock = new DirectoryLock(dir.toRealPath().resolve("lock"));
         if (HELD.putIfAbsent(lock.file, lock) != null) {
@@ -66,7 +66,7 @@ public final class DirectoryLock implements AutoCloseable {
                 channel.close();
             }
         } finally {
-            HELD.remove(file, this); // not before: whoever locks the file next would lose it by our closing it
+            HELD.remove(file, this); // only after the close, which would release the next owner's lock
         }
     }
 }

@@ -15,22 +15,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Members of one JVM call each other straight, with no socket. Opens nothing that the outside could reach. */
+/** A transport for members in one JVM. Uses direct calls and opens no socket. */
 public final class InProcessNetwork implements PeerTransport {
 
     private static final InProcessNetwork SHARED = new InProcessNetwork();
 
-    /** Several with one id only if their groups differ, which the service finds out. */
+    /** Members of different groups can share an ID; the service checks the group. */
     private final Map<Long, List<Listener>> listeners = new ConcurrentHashMap<>();
 
     private volatile BiPredicate<Long, Long> cut = (from, to) -> false;
 
-    /** The one of members that share nothing but the JVM. */
+    /** The JVM-wide network. */
     public static InProcessNetwork shared() {
         return SHARED;
     }
 
-    /** Calls from one member to another that {@code predicate} accepts are lost from now on, and so are their answers. */
+    /** Drops the requests that match {@code predicate}, and their responses, from now on. */
     public void cut(BiPredicate<Long, Long> predicate) {
         cut = predicate;
     }
@@ -55,7 +55,7 @@ public final class InProcessNetwork implements PeerTransport {
 
     private @Nullable Listener listenerAt(long member) {
         List<Listener> at = listeners.get(member);
-        // Empty for a moment while the last one leaves.
+        // Briefly empty while the last service is removed.
         return at == null ? null : at.stream().findFirst().orElse(null);
     }
 
@@ -121,7 +121,7 @@ public final class InProcessNetwork implements PeerTransport {
             AtomicBoolean told = new AtomicBoolean();
             Runnable tooLate = () -> {
                 if (told.compareAndSet(false, true)) {
-                    reply.failed(new TimeoutException(String.format(Locale.ROOT, "no answer from %x", to)));
+                    reply.failed(new TimeoutException(String.format(Locale.ROOT, "no response from %x", to)));
                 }
             };
             Future<?> timeout;

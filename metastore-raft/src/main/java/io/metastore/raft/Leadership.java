@@ -1,13 +1,13 @@
 package io.metastore.raft;
 
 /**
- * Who leads, as this member knows it.
+ * This member's view of the leader.
  *
- * @param term the term it was learnt in
+ * @param term the term in which it was observed
  * @param leaderMemberId 0 if there is no leader
- * @param self whether this member leads
- * @param ready whether this member leads and has applied an entry of its own term: only then does it know
- *     everything that was committed before
+ * @param self whether this member is the leader
+ * @param ready whether this member is the leader and has applied an entry of its term, and therefore all earlier
+ *     committed entries
  */
 public record Leadership(long term, long leaderMemberId, boolean self, boolean ready) {
 

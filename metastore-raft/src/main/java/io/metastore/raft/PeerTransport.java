@@ -3,54 +3,54 @@ package io.metastore.raft;
 import java.io.IOException;
 
 /**
- * The way between members: named calls with a body of bytes and an answer of bytes. Members are known by their ids: where
- * one is reached, who may call whom, and how the bytes travel, is the implementation's affair.
+ * Named RPCs between members, with byte payloads. Members are identified by ID; the implementation handles addresses,
+ * access control and the wire protocol.
  */
 public interface PeerTransport {
 
-    /** Lets {@code service} answer what other members call at {@code self}, until closed. */
+    /** Routes requests for {@code self} to {@code service} until closed. */
     AutoCloseable listen(long self, Service service) throws IOException;
 
-    /** The calling side of {@code self}. */
+    /** Creates a client that sends requests as {@code self}. */
     Client connect(long self);
 
     /**
-     * Whether calls and answers come on threads of the transport alone, which hold no lock of any member's raft. Then what is
-     * short may be done there and then, where it takes a thread less that has to wake up.
+     * Whether requests and responses arrive only on transport threads, which hold no Raft lock. Short tasks can then
+     * run inline, which saves a thread wake-up.
      */
     default boolean hasOwnThreads() {
         return false;
     }
 
-    /** What answers calls. */
+    /** Handles incoming requests. */
     interface Service {
 
         /**
-         * Called in the order in which {@code from} made the calls. Must not block.
+         * Called in the order in which {@code from} sent the requests. Must not block.
          *
-         * @param from names the connection: the same as long as the order holds
+         * @param from identifies the connection, within which order is preserved
          */
         void handle(String from, String method, byte[] body, Reply reply);
 
-        /** No call of this connection will come any more. */
+        /** Called when a connection will deliver no more requests. */
         void disconnected(String from);
     }
 
-    /** What makes calls. */
+    /** Sends requests to peers. */
     interface Client extends AutoCloseable {
 
-        /** Whether a call has a chance. Connects if it must, but does not wait for that. */
+        /** Whether the peer appears reachable. Starts connecting if necessary, without waiting. */
         boolean reachable(long member);
 
-        /** The same, but waits for the connection; false if there is none in time. */
+        /** Waits for a connection; returns false on timeout. */
         boolean awaitReachable(long member, long timeoutMillis) throws InterruptedException;
 
-        /** Calls, without blocking; {@code reply} is told once, on any thread, at the latest after the timeout. */
+        /** Sends a request without blocking. {@code reply} completes once, on any thread, at the latest on timeout. */
         void call(long member, String method, byte[] body, long timeoutMillis, Reply reply);
 
         /**
-         * As {@link #call}, for entries and what must not overtake them: they arrive in the order in which they were made.
-         * There may be many MiB of them under way; a transport over a network lets no other call wait behind them.
+         * Like {@link #call}, but ordered: for log entries and requests that must not overtake them. Many MiB can be in
+         * flight, so a network transport must not queue other requests after these.
          */
         default void callWithEntries(long member, String method, byte[] body, long timeoutMillis, Reply reply) {
             call(member, method, body, timeoutMillis, reply);
@@ -62,7 +62,7 @@ public interface PeerTransport {
         void close();
     }
 
-    /** Takes the one answer of a call. */
+    /** Receives the single response to a request. */
     interface Reply {
 
         void answered(byte[] body);

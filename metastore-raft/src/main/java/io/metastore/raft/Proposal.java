@@ -3,7 +3,7 @@ package io.metastore.raft;
 import java.nio.ByteBuffer;
 
 /**
- * The proposer's side of an entry. Success is told by the state machine, which finds the proposal in its {@link
+ * The proposer's side of an entry. Success is reported by the state machine, which finds the proposal in its {@link
  * CommittedEntry}; {@link #failed} is called otherwise, at most once, and never after the entry was applied here.
  */
 public interface Proposal {
@@ -11,7 +11,7 @@ public interface Proposal {
     /** Any term. */
     long ANY_TERM = -1;
 
-    /** What goes into the log, from position to limit; not empty, and not changed once proposed. */
+    /** The payload, from position to limit. Must not be empty or change once proposed. */
     ByteBuffer data();
 
     /** The only term in which this may be appended. */
@@ -19,11 +19,11 @@ public interface Proposal {
         return ANY_TERM;
     }
 
-    /** Whether it was proposed for another member, which answers it when it has applied the entry itself. */
+    /** Whether a follower forwarded it. That follower responds to the client after applying the entry. */
     default boolean isForwarded() {
         return false;
     }
 
-    /** Not waited for: must not block. May run on the proposing thread before {@link RaftNode#propose} returns. */
+    /** Reports a failure. Must not block. May run on the proposing thread before {@link RaftNode#propose} returns. */
     void failed(RaftException why);
 }

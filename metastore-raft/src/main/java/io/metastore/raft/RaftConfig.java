@@ -7,21 +7,21 @@ import java.util.Locale;
 import java.util.function.Consumer;
 
 /**
- * How a member takes part. {@link #of} has etcd's defaults; the {@code with} methods change one thing each.
+ * The Raft settings of a member. {@link #of} uses etcd's defaults; each {@code with} method changes one setting.
  *
- * @param group name of the cluster: letters, digits, - and _, a letter first; members of other groups are not heard
- * @param memberId who this is; not 0
- * @param voters the first configuration, this member among them; empty for one that joins and is told. Later ones come from
- *     the log
- * @param dir where {@code log/}, {@code meta/} and {@code snapshot/} are
- * @param readTimeout how long a read may wait for its barrier
- * @param snapshotEveryEntries entries after which a snapshot is taken, 0 for never
- * @param snapshotEveryBytes bytes of entries after which a snapshot is taken, 0 for never
- * @param segmentBytes size of a file of the log
- * @param maxInFlightBytes bytes of proposals that may be on their way
- * @param fsync false loses acknowledged writes with the power: only for tests
- * @param transport how members reach each other
- * @param snapshotBytesPerSecond how fast snapshots are sent to other members, all together; 0 for as fast as they are taken
+ * @param group cluster name: a letter, then letters, digits, - and _; requests from other groups are rejected
+ * @param memberId this member's ID; not 0
+ * @param voters the initial configuration, including this member; empty when joining a cluster. Later configurations
+ *     come from the log
+ * @param dir the parent of {@code log/}, {@code meta/} and {@code snapshot/}
+ * @param readTimeout how long a read may wait at the read barrier
+ * @param snapshotEveryEntries entries between snapshots; 0 disables this trigger
+ * @param snapshotEveryBytes entry bytes between snapshots; 0 disables this trigger
+ * @param segmentBytes size of a log segment
+ * @param maxInFlightBytes limit on the total size of pending proposals
+ * @param fsync false loses acknowledged writes on power failure; for tests only
+ * @param transport the peer transport
+ * @param snapshotBytesPerSecond rate limit shared by all outgoing snapshots; 0 for no limit
  */
 public record RaftConfig(
         String group,
@@ -44,7 +44,7 @@ public record RaftConfig(
 
     public RaftConfig {
         if (!group.matches("[a-zA-Z][a-zA-Z0-9_-]*")) {
-            throw new IllegalArgumentException("not a name of a group: " + group);
+            throw new IllegalArgumentException("invalid group name: " + group);
         }
         voters = List.copyOf(voters);
         if (memberId == 0 || (!voters.isEmpty() && !voters.contains(memberId))) {
@@ -52,7 +52,7 @@ public record RaftConfig(
                     String.format(Locale.ROOT, "%x must be one of the voters %s", memberId, voters));
         }
         if (voters.stream().distinct().count() != voters.size()) {
-            throw new IllegalArgumentException("member ids repeat in " + voters);
+            throw new IllegalArgumentException("duplicate member IDs in " + voters);
         }
         if (heartbeatInterval.isNegative()
                 || heartbeatInterval.isZero()
@@ -142,7 +142,7 @@ public record RaftConfig(
                 options.snapshotBytesPerSecond);
     }
 
-    /** What may be changed, while it is. */
+    /** A mutable copy for the {@code with} methods. */
     private static final class Options {
         private Duration electionTimeout;
         private Duration heartbeatInterval;

@@ -2,7 +2,7 @@ package io.metastore.raft;
 
 import org.jspecify.annotations.Nullable;
 
-/** What happened to a proposal or a read that did not succeed, and what that proves. No stack trace. */
+/** A failed proposal or read. The subclass says whether it can still take effect. Carries no stack trace. */
 public abstract sealed class RaftException extends Exception {
 
     private static final long serialVersionUID = 1L;
@@ -11,19 +11,19 @@ public abstract sealed class RaftException extends Exception {
         super(message, cause, false, false);
     }
 
-    /** Why nothing was done. */
+    /** Why the request was rejected. */
     public enum Reason {
-        /** This member does not lead, or is handing the lead over. */
+        /** This member is not the leader, or is transferring leadership. */
         NOT_LEADER,
-        /** Too much is on its way already. */
+        /** Too many requests are in flight. */
         BUSY,
-        /** Nobody confirmed it in time. */
+        /** No quorum confirmed the request in time. */
         TIMEOUT,
-        /** The member has stopped, or cannot do it. */
+        /** The member has stopped or cannot serve the request. */
         STOPPED
     }
 
-    /** Nothing was appended, nothing will take effect. */
+    /** The request was not appended and will not take effect. */
     public static final class Refused extends RaftException {
 
         private static final long serialVersionUID = 1L;
@@ -40,7 +40,7 @@ public abstract sealed class RaftException extends Exception {
         }
     }
 
-    /** It may have taken effect, or may yet. */
+    /** The request may have taken effect, or may do so later. */
     public static final class OutcomeUnknown extends RaftException {
 
         private static final long serialVersionUID = 1L;

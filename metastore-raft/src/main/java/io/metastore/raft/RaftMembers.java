@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 
-/** Who takes part: voters decide, learners only receive. */
+/** A Raft configuration. Learners receive the log but do not vote. */
 public record RaftMembers(Set<Long> voters, Set<Long> learners) {
 
     public RaftMembers {
@@ -14,7 +14,7 @@ public record RaftMembers(Set<Long> voters, Set<Long> learners) {
         both.retainAll(learners);
         if (!both.isEmpty() || voters.contains(0L) || learners.contains(0L)) {
             throw new IllegalArgumentException(
-                    "not a configuration: voters %s learners %s".formatted(voters, learners));
+                    "invalid configuration: voters %s learners %s".formatted(voters, learners));
         }
     }
 

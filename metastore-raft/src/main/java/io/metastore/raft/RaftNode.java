@@ -55,8 +55,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member's part in the agreement: propose, read, snapshot, stop. All methods may be called from any thread; none
- * but {@link #start} and {@link #close} blocks.
+ * One member of a Raft group: proposals, linearizable reads, snapshots and configuration changes. All methods may be
+ * called from any thread; only {@link #start} and {@link #close} block.
  */
 public final class RaftNode implements AutoCloseable {
 
@@ -70,8 +70,8 @@ public final class RaftNode implements AutoCloseable {
 
     private static final long CLOSE_SECONDS = 10;
     private static final int FIRST_SEGMENT_BYTES = 8 << 20;
-    /** For so many election timeouts a leader may wait for its disk. */
-    private static final int DISK_PATIENCE = 4;
+    /** Election timeouts for which a leader tolerates a stalled log write. */
+    private static final int DISK_STALL_TIMEOUTS = 4;
 
     private final RaftConfig config;
     private final ReplicatedStateMachine machine;
@@ -83,7 +83,7 @@ public final class RaftNode implements AutoCloseable {
     private final SegmentedLog segments;
     private final JraftLogStorage logStorage;
     private final RaftThreads threads;
-    private final NodeStatus standing;
+    private final NodeStatus nodeStatus;
     private final PeerRequests peerRequests;
     private final AutoCloseable listening;
     private final PatchedNode node;
@@ -91,14 +91,14 @@ public final class RaftNode implements AutoCloseable {
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
     private final SnapshotTrigger snapshots;
-    private final CommitIndexBroadcaster notice;
+    private final CommitIndexBroadcaster commitBroadcaster;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
     /**
      * Starts a member.
      *
-     * @throws RaftStartException if its files are damaged or do not belong together
+     * @throws RaftStartException if its files are corrupt or inconsistent
      */
     public static RaftNode start(RaftConfig config, ReplicatedStateMachine machine, FatalHandler handler)
             throws RaftStartException {
@@ -106,9 +106,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * As above.
+     * Starts a member with an observer.
      *
-     * @param observer told what is done and how long it takes
+     * @param observer receives events and their durations
      */
     public static RaftNode start(
             RaftConfig config, ReplicatedStateMachine machine, FatalHandler handler, RaftObserver observer)
@@ -140,9 +140,9 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Whether a member has ever heard of a leader or voted, going by its files. One that has not has an empty log.
+     * Whether the member's files show that it has seen a leader or voted. If not, its log is empty.
      *
-     * @param dir as in its {@link RaftConfig}
+     * @param dir the directory from its {@link RaftConfig}
      */
     public static boolean hasTakenPart(Path dir) {
         return Vote.exists(Directories.meta(dir));
@@ -165,33 +165,34 @@ public final class RaftNode implements AutoCloseable {
         fatal = new FatalErrors(handler, this::failed);
         self = PeerIds.of(config.memberId());
         logStorage = new JraftLogStorage(segments, self, fatal);
-        standing = new NodeStatus(fatal, logStorage::isSoleVoter);
+        nodeStatus = new NodeStatus(fatal, logStorage::isSoleVoter);
         threads = new RaftThreads(config.memberId(), fatal);
         node = new PatchedNode(config.group(), self);
-        reconfiguration = new Reconfiguration(node, standing, config.memberId());
-        QuorumRounds rounds = new QuorumRounds(node, config.group(), standing, progress, threads.timer());
+        reconfiguration = new Reconfiguration(node, nodeStatus, config.memberId());
+        QuorumRounds rounds = new QuorumRounds(node, config.group(), nodeStatus, progress, threads.timer());
         reads = new ReadBarrier(
                 rounds,
                 threads.timer(),
                 config.readTimeout().toNanos(),
                 config.electionTimeout().toNanos());
-        notice = new CommitIndexBroadcaster(rounds, threads.timer());
-        progress.tell(notice::taken);
-        SnapshotRateLimiter pace = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
-        snapshotTaker = new SnapshotTaker(node, machine, standing, fatal);
+        commitBroadcaster = new CommitIndexBroadcaster(rounds, threads.timer());
+        progress.tell(commitBroadcaster::taken);
+        SnapshotRateLimiter snapshotLimiter =
+                new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
+        snapshotTaker = new SnapshotTaker(node, machine, nodeStatus, fatal);
         snapshots = new SnapshotTrigger(
                 threads.snapshot(),
                 snapshotTaker::take,
                 config.snapshotEveryEntries(),
                 config.snapshotEveryBytes(),
-                pace::isSending,
+                snapshotLimiter::isSending,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
         peerRequests = new PeerRequests(
                 node,
                 new FollowerReadIndexPolicy(node, progress)::decide,
                 threads.names(),
-                pace,
+                snapshotLimiter,
                 threads.timer(),
                 observer);
         listening = config.transport().listen(config.memberId(), peerRequests);
@@ -209,10 +210,10 @@ public final class RaftNode implements AutoCloseable {
         };
         SnapshotCheck check = new SnapshotCheck(
                 Directories.snapshot(config.dir()), snapshotTaker.remedy(takeSnapshot, reconfiguration::handOver));
-        InstallSnapshotBackoff answers =
+        InstallSnapshotBackoff snapshotBackoff =
                 new InstallSnapshotBackoff(threads.timer(), () -> threads.onSnapshotThread(check));
         MemberNodeOptions options = JraftSettings.nodeOptions(
-                config, new JraftServices(logStorage, vote, files), applyLoop, progress, meter, answers);
+                config, new JraftServices(logStorage, vote, files), applyLoop, progress, meter, snapshotBackoff);
         options.setAppendEntriesExecutors(threads.senders());
         boolean initialized;
         try {
@@ -236,17 +237,17 @@ public final class RaftNode implements AutoCloseable {
             }
             throw failure;
         }
-        long diskPatience = DISK_PATIENCE * config.electionTimeout().toNanos();
+        long diskTimeoutNanos = DISK_STALL_TIMEOUTS * config.electionTimeout().toNanos();
         everyElectionTimeout(new DiskStallWatchdog(
-                node, standing, segments, diskPatience, reconfiguration::handOver, threads::onOwnThread));
+                node, nodeStatus, segments, diskTimeoutNanos, reconfiguration::handOver, threads::onOwnThread));
         everyElectionTimeout(
                 new MissingReplicatorWatchdog(node, progress, reconfiguration::handOver, threads::onSnapshotThread));
         fatal.started();
     }
 
-    private void everyElectionTimeout(Runnable look) {
+    private void everyElectionTimeout(Runnable check) {
         long timeout = config.electionTimeout().toNanos();
-        var unused = threads.timer().scheduleWithFixedDelay(look, timeout, timeout, TimeUnit.NANOSECONDS);
+        var unused = threads.timer().scheduleWithFixedDelay(check, timeout, timeout, TimeUnit.NANOSECONDS);
     }
 
     private static void release(@Nullable SegmentedLog segments, @Nullable DirectoryLock lock) {
@@ -254,11 +255,11 @@ public final class RaftNode implements AutoCloseable {
         closeQuietly("lock", lock);
     }
 
-    // ---- what it does
+    // ---- operations
 
     /**
-     * Puts an entry on its way. Its end is told by the state machine or by {@link Proposal#failed}. Only the leader can;
-     * elsewhere it is refused.
+     * Proposes an entry. The state machine or {@link Proposal#failed} reports the outcome. Rejected unless this member
+     * is the leader.
      */
     public void propose(Proposal proposal) {
         ByteBuffer data = proposal.data();
@@ -266,12 +267,13 @@ public final class RaftNode implements AutoCloseable {
         if (bytes == 0) {
             throw new IllegalArgumentException("an entry must have content");
         }
-        if (standing.hasStopped()) {
+        if (nodeStatus.hasStopped()) {
             proposal.failed(new RaftException.Refused(RaftException.Reason.STOPPED, "the member has stopped"));
             return;
         }
-        if (!standing.leadership().self()) {
-            proposal.failed(new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member does not lead"));
+        if (!nodeStatus.leadership().self()) {
+            proposal.failed(
+                    new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member is not the leader"));
             return;
         }
         long inFlight = inFlightBytes.addAndGet(bytes);
@@ -288,19 +290,19 @@ public final class RaftNode implements AutoCloseable {
         }
     }
 
-    /** Where linearizable reads wait. */
+    /** The barrier for linearizable reads. */
     public ReadBarrier reads() {
         return reads;
     }
 
-    /** Takes a snapshot of all that is applied by now; done when it is durable. */
+    /** Takes a snapshot of the applied state; completes when it is durable. */
     public CompletableFuture<Void> snapshotNow() {
         return snapshots.request();
     }
 
-    // ---- who takes part
+    // ---- membership
 
-    /** The newest configuration in this member's log; empty in one that joins and has not been told. */
+    /** The latest configuration in the local log; empty until a joining member receives one. */
     public RaftMembers members() {
         return reconfiguration.members();
     }
@@ -314,67 +316,68 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Changes who takes part; on the leader, one change at a time. A new voter is first brought up to date. Fails if it is
-     * refused, comes to nothing, or nobody knows. Of two members the leader does not leave: the other is to lead, and to be
-     * asked then. One voter at most may come or go: reads count on that.
+     * Changes the configuration; leader only, one change at a time. A new voter catches up first. Fails if the change
+     * is rejected or aborted, or if its outcome is unknown. The leader of two voters does not remove itself: it
+     * transfers leadership, and the caller retries on the new leader. Reads rely on each change adding or removing at
+     * most one voter.
      */
     public CompletableFuture<Void> changeMembers(RaftMembers members) {
         return reconfiguration.change(members);
     }
 
     /**
-     * Begins to hand the lead over to another voter, once it has all of the log; done or not, it is over within an election
-     * timeout.
+     * Starts a leadership transfer to a voter, which first receives the whole log. The transfer finishes or aborts
+     * within an election timeout.
      *
-     * @throws RaftException.Refused if this member does not lead, or that one cannot
+     * @throws RaftException.Refused if this member is not the leader or the target is not eligible
      */
     public void transferLeadership(long member) throws RaftException.Refused {
         reconfiguration.transferLeadership(member);
     }
 
     /**
-     * On the leader: the last entry that a member is known to have; empty if it cannot be reached, has not answered in this term,
-     * or is sent a snapshot, for the log has not all that it lacks.
+     * On the leader, the match index of a follower. Empty if it is unreachable, has not responded in this term, or is
+     * receiving a snapshot because the entries it needs are compacted.
      */
     public OptionalLong lastLogIndexOf(long member) {
         return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint())
-                ? progress.lastLogIndex(member, standing.leadership().term())
+                ? progress.lastLogIndex(member, nodeStatus.leadership().term())
                 : OptionalLong.empty();
     }
 
-    /** Whether nobody else has a say, so that nobody need be asked. */
+    /** Whether this member is the only voter, and so a quorum by itself. */
     public boolean isSoleVoter() {
         return logStorage.isSoleVoter();
     }
 
     /**
-     * Whether the others cannot do without a member yet. One that leaves has a say, and may lead, until they have agreed on
-     * the configuration without it. Mostly it does not learn of that itself, as the leader then calls it no more.
+     * Whether the group still needs a member. A removed member votes, and can be leader, until the configuration
+     * without it is committed. It rarely learns of that commit, because the leader then stops replicating to it.
      */
     public boolean isNeeded(long member) {
         boolean alone = isSoleVoter();
         if (member == config.memberId() && alone) {
             return false;
         }
-        // What the log of the only voter holds is agreed on.
-        long agreed = alone ? Long.MAX_VALUE : committedIndex();
-        return standing.leadership().leaderMemberId() == member
-                || logStorage.isInUse(PeerIds.of(member), agreed)
+        // Every entry in the sole voter's log is committed.
+        long committed = alone ? Long.MAX_VALUE : committedIndex();
+        return nodeStatus.leadership().leaderMemberId() == member
+                || logStorage.isInUse(PeerIds.of(member), committed)
                 || members().contains(member);
     }
 
-    // ---- what it knows
+    // ---- status
 
     public Leadership leadership() {
-        return standing.leadership();
+        return nodeStatus.leadership();
     }
 
-    /** Done when a leader is known and, if that is this member, it is ready; fails if the member stops before. */
+    /** Completes when a leader is known and, if it is this member, ready. Fails if the member stops first. */
     public CompletableFuture<Void> awaitReady() {
         return ready.copy();
     }
 
-    /** Once the member has failed or stopped, what it had applied by then; as those below. */
+    /** The commit index. Once the member has failed or stopped, all index getters return the last applied index. */
     public long committedIndex() {
         return whileActive(node::commitIndex);
     }
@@ -388,74 +391,73 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Whether more than so many entries are agreed on that are not applied. For those who ask all the time: raft holds the
-     * lock under which it tells its indexes for each entry that it appends, and through elections. So it is left alone as
-     * long as the log itself has no more than that.
+     * Whether the commit index exceeds the applied index by more than the given count. For hot paths: jraft guards its
+     * indexes with a lock that it holds for appends and elections, so this checks the last log index first.
      */
     public boolean isBehind(long entries) {
-        return segments.durableIndex() - standing.applied() > entries && committedIndex() - appliedIndex() > entries;
+        return segments.durableIndex() - nodeStatus.applied() > entries && committedIndex() - appliedIndex() > entries;
     }
 
     private long whileActive(LongSupplier index) {
         try {
             return index.getAsLong();
         } catch (IllegalStateException notActive) {
-            return standing.applied();
+            return nodeStatus.applied();
         }
     }
 
-    // ---- what happens to it
+    // ---- events
 
     /** On the apply thread. */
     private final class Applied implements ApplyLoop.Listener {
 
         @Override
         public void committed(long index, boolean awaited) {
-            if (standing.leadership().self() && !logStorage.isSoleVoter()) {
-                notice.committed(index, awaited);
+            if (nodeStatus.leadership().self() && !logStorage.isSoleVoter()) {
+                commitBroadcaster.committed(index, awaited);
             }
         }
 
         @Override
         public void applied(long index, int entries, long bytes) {
-            standing.applied(index);
+            nodeStatus.applied(index);
             reads.applied(index);
             snapshots.applied(entries, bytes);
         }
 
         @Override
         public void leadershipChanged(Leadership now) {
-            standing.learn(now);
+            nodeStatus.learn(now);
             machine.leadershipChanged(now);
             if (now.hasLeader()) {
                 ready.complete(null);
             }
             if (now.ready()) {
-                // Tells all members of the new leader's first entry: configurations are applied without a word.
+                // Broadcasts the commit of the new leader's first entry: configuration entries trigger no notification.
                 node.apply(new Task(ByteBuffer.allocate(0), null, now.term()));
             }
         }
     }
 
     private void failed() {
-        standing.stepDown();
+        nodeStatus.stepDown();
         reads.close();
         ready.completeExceptionally(new RaftException.Refused(RaftException.Reason.STOPPED, "the member has failed"));
-        // Not here: jraft may hold locks. It steps down and takes part in nothing any more.
+        // On another thread, because jraft may hold locks here. The node steps down and stays inactive.
         var error = new com.alipay.sofa.jraft.error.RaftException(
                 EnumOutter.ErrorType.ERROR_TYPE_STATE_MACHINE, RaftError.ESTATEMACHINE, "the member has failed");
         threads.onOwnThread(() -> node.onError(error));
     }
 
-    /** Stops the member; waits for its threads, but not for ever. */
+    /** Stops the member and waits for its threads, with a timeout. */
     @Override
     public void close() {
-        if (!standing.beginClosing()) {
+        if (!nodeStatus.beginClosing()) {
             return;
         }
         fatal.closing();
         reads.close();
-        standing.stepDown();
+        nodeStatus.stepDown();
         ready.completeExceptionally(new RaftException.Refused(RaftException.Reason.STOPPED, "the member has stopped"));
         shutdownNode();
         closeQuietly("transport", listening);
@@ -463,7 +465,7 @@ public final class RaftNode implements AutoCloseable {
         threads.close();
         if (closeQuietly("log", segments)) {
             closeQuietly("lock", directoryLock);
-        } // else nobody may open the files: something may still be written to them
+        } // otherwise keep the files locked: a write may still be in flight
     }
 
     private void shutdownNode() {

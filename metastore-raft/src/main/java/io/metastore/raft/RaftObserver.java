@@ -2,7 +2,7 @@ package io.metastore.raft;
 
 import io.metastore.raft.log.LogObserver;
 
-/** Told what raft did and how long it took, on the thread that did it. Must not block. */
+/** Receives Raft events and durations on the thread that produced them. Must not block. */
 public interface RaftObserver extends LogObserver {
     RaftObserver NONE = new RaftObserver() {
         @Override
@@ -33,24 +33,24 @@ public interface RaftObserver extends LogObserver {
         public void heartbeatLate(long member) {}
     };
 
-    /** The files of a snapshot were forced to the device. */
+    /** The files of a snapshot were fsynced. */
     void snapshotSynced(long nanos);
 
     /** A snapshot of this member is complete. */
     void snapshotSaved(long nanos);
 
-    /** Another member is asked to fetch this one's snapshot, and has not answered. */
+    /** An InstallSnapshot request was sent to a follower. */
     void snapshotSending(long member);
 
-    /** It has, or will not any more. */
+    /** The InstallSnapshot request completed or failed. */
     void snapshotSent(long member, boolean success, long nanos);
 
     /** This member begins to fetch the leader's snapshot. */
     void snapshotReceiving(long member);
 
-    /** It has loaded the snapshot, or given up. */
+    /** This member loaded the leader's snapshot or aborted the attempt. */
     void snapshotReceived(long member, boolean success, long nanos);
 
-    /** As leader it has sent a heartbeat more than an interval after it was due. */
+    /** The leader sent a heartbeat more than one interval late. */
     void heartbeatLate(long member);
 }

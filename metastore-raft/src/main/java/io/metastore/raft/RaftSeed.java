@@ -18,8 +18,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The raft files of a member that begins with a state which no log has led to: a snapshot of that state, a log that goes on behind
- * it, and a vote in its term. So whoever joins later is sent the snapshot, and does not take the log for all there is.
+ * Creates the Raft files for a state that no log produced, such as a restored backup: a snapshot, a log that starts
+ * after it, and a vote in its term. Members that join later therefore receive the snapshot instead of replaying an
+ * incomplete log.
  */
 public final class RaftSeed {
     private static final Path STATE = Path.of("state");
@@ -32,11 +33,11 @@ public final class RaftSeed {
     }
 
     /**
-     * Writes the files, durably, where there are none.
+     * Writes the files durably; they must not exist yet.
      *
-     * @param dir a member's directory of raft files
+     * @param dir a member's directory of Raft files
      * @param voters ids of the members of the cluster; all of them must begin with the same state, index and term
-     * @param index the entry that is to count as the last one in the state, at least 1
+     * @param index the applied index of the state, at least 1
      */
     public static void write(Path dir, Collection<Long> voters, long index, long term, State state) throws IOException {
         Directories.create(dir);

@@ -1,6 +1,6 @@
 package io.metastore.raft;
 
-/** A member that must not start: its files are damaged or do not belong together. The message is for the operator. */
+/** The member cannot start because its files are corrupt or inconsistent. The message is for the operator. */
 public final class RaftStartException extends Exception {
 
     private static final long serialVersionUID = 1L;

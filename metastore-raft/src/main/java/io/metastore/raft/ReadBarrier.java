@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The point after which a read of the applied state is linearizable. Any thread.
+ * Delays a read until the applied state is linearizable, using ReadIndex. Thread-safe.
  *
- * <p>A sole voter passes at once. Else one round asks a quorum, at most one at a time: reads that come meanwhile share
- * the next one, for a read may only use a round that began after it. Then the state must have reached the index that
- * the round found. A round that fails, or is not answered, is tried again until the read's deadline.
+ * <p>A sole voter passes immediately. Otherwise one ReadIndex round runs at a time. A read may only use a round that
+ * started after it, so reads that arrive during a round share the next one. They then wait for the applied index to
+ * reach the read index. Rounds that fail or time out are retried until the read's deadline.
  */
 public final class ReadBarrier {
 
@@ -28,13 +28,13 @@ public final class ReadBarrier {
     private static final long RETRY_MILLIS = 20;
     private static final long SWEEP_MILLIS = 50;
     private static final int MAX_WAITING = 1 << 16;
-    /** Short enough for differences of times not to overflow. */
+    /** Small enough that time differences do not overflow. */
     private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
 
-    /** @param ofState whether it has to see what was agreed on before */
+    /** @param ofState whether the read must see all entries committed before it */
     private record Read(Runnable ok, Consumer<RaftException> failed, boolean ofState, long deadlineNanos) {
 
-        /** One reader's mistake must not keep the others from going on. */
+        /** An exception in one callback must not block other reads. */
         void pass() {
             try {
                 ok.run();
@@ -43,17 +43,17 @@ public final class ReadBarrier {
             }
         }
 
-        /** Nor from being told, nor the member from stopping. */
+        /** An exception here must not block other callbacks or shutdown. */
         void fail(RaftException why) {
             try {
                 failed.accept(why);
             } catch (RuntimeException e) {
-                log.error("a read failed at being told that it has", e);
+                log.error("the failure callback of a read threw an exception", e);
             }
         }
     }
 
-    /** Reads that asked together. */
+    /** Reads that share a ReadIndex request. */
     private static final class Round {
 
         final List<Read> reads;
@@ -74,14 +74,14 @@ public final class ReadBarrier {
     private final Object lock = new Object();
 
     // ---- under the lock
-    /** Reads that need a round which has not begun. */
+    /** Reads waiting for the next round. */
     private List<Read> next = new ArrayList<>();
 
     private @Nullable Round running;
     private boolean retrying;
-    /** Whether the last round was answered with a failure. */
+    /** Whether the last round failed. */
     private boolean failing;
-    /** When the last round began that a quorum has answered. */
+    /** Start time of the last round that a quorum acknowledged. */
     private long answeredNanos;
 
     /** Rounds whose index the state has not reached. */
@@ -94,7 +94,7 @@ public final class ReadBarrier {
     private final LongAdder failures = new LongAdder();
     private final LongAdder slowRounds = new LongAdder();
 
-    /** The lowest index that a read waits for: the apply thread looks at no more than this. */
+    /** The lowest index that a read waits for; the apply thread checks only this field. */
     private volatile long awaited = Long.MAX_VALUE;
 
     ReadBarrier(ReadIndexSource source, ScheduledExecutorService timer, long timeoutNanos, long roundTimeoutNanos) {
@@ -105,37 +105,41 @@ public final class ReadBarrier {
         this.answeredNanos = System.nanoTime() - roundTimeoutNanos;
     }
 
-    /** Whether the applied state may be read as it is, so that a read that comes now need not {@link #pass}. */
+    /** Whether a read can use the applied state now, without {@link #pass}. */
     public boolean isOpen() {
         return source.passesAtOnce();
     }
 
     /**
      * Runs {@code ok} once the applied state may be read, or {@code failed}. Either may run on this thread before the
-     * method returns, or on a thread of raft, and must not block there.
+     * method returns, or on a thread of Raft, and must not block there.
      */
     public void pass(Runnable ok, Consumer<RaftException> failed) {
         enter(ok, failed, true, timeoutNanos);
     }
 
-    /** Done when all that is agreed on by now is applied here, however long that takes; fails if the member stops before. */
+    /**
+     * Completes, without a timeout, when all entries committed so far are applied locally. Fails if the member stops
+     * first.
+     */
     public CompletableFuture<Void> catchUp() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        // Not one read after the other: each would wait for a newer index, which a slow member may never reach in time.
+        // Retrying a timed read would wait for a newer index each time, which a slow member may never reach in time.
         enter(() -> done.complete(null), done::completeExceptionally, true, FOR_EVER_NANOS);
         return done;
     }
 
     /**
-     * As {@link #pass}, for who asks no more than whether the others follow this member: nothing need be applied. Their
-     * answer counts for a quarter of a round's time, as nobody is elected so soon after it.
+     * Like {@link #pass}, but only confirms leadership and does not wait for apply. A confirmation is reused for a
+     * quarter of the round timeout, because no new leader is elected that soon.
      */
     public void confirmLead(Runnable ok, Consumer<RaftException> failed) {
         Runnable answered = () -> {
             if (source.leads()) {
                 ok.run();
             } else {
-                failed.accept(new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member does not lead"));
+                failed.accept(
+                        new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member is not the leader"));
             }
         };
         if (wasJustAnswered()) {
@@ -206,7 +210,7 @@ public final class ReadBarrier {
             following = beginRound();
         }
         confirmed.forEach(Read::pass);
-        // Looked at after awaited was set: what the apply thread does from here on, it tells.
+        // Read after setting awaited: the apply thread reports any later progress.
         passReached(source.appliedIndex());
         ask(following);
     }
@@ -248,7 +252,7 @@ public final class ReadBarrier {
         ask(round);
     }
 
-    /** Called on the apply thread; the reads go on elsewhere. */
+    /** Called on the apply thread; the reads continue elsewhere. */
     void applied(long index) {
         if (index < awaited) {
             return;
@@ -285,7 +289,7 @@ public final class ReadBarrier {
         }
     }
 
-    /** Fails what is late, gives up rounds that nobody answers, and finds entries that were applied without a word. */
+    /** Expires reads, abandons timed-out rounds, and notices entries that were applied without a notification. */
     private void sweep() {
         passReached(source.appliedIndex());
         List<Read> late = new ArrayList<>();
@@ -322,16 +326,16 @@ public final class ReadBarrier {
         try {
             var unused = timer.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            // Closing: close() tells those who wait.
+            // Closing: close() fails the waiting reads.
         }
     }
 
-    /** How often asking a quorum began to fail; what is tried again and fails again counts once. */
+    /** The number of ReadIndex failures; consecutive failures count once. */
     public long failures() {
         return failures.sum();
     }
 
-    /** Rounds that were not answered in time, and times at which reads had waited too long for theirs. */
+    /** The number of times that a ReadIndex round, or the reads waiting for one, timed out. */
     public long slowRounds() {
         return slowRounds.sum();
     }
@@ -344,7 +348,7 @@ public final class ReadBarrier {
         return new RaftException.Refused(RaftException.Reason.STOPPED, "the member has stopped");
     }
 
-    /** Fails all that wait and all that come. */
+    /** Fails all pending and future reads. */
     void close() {
         List<Read> waiting;
         synchronized (lock) {

@@ -5,42 +5,42 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state that the log makes. All methods but the two readers of the applied mark and {@link #prepareSave} are called on
- * the one apply thread; what any of them throws is fatal for the member.
+ * The state machine that applies the log. All methods except {@link #appliedIndex}, {@link #appliedTerm} and {@link
+ * #prepareSave} run on the apply thread. An exception from any method is fatal for the member.
  */
 public interface ReplicatedStateMachine {
 
     /**
-     * Index of the last entry that the state holds, 0 if none. Entries up to it are not offered again. Read by other
-     * threads too; not behind what was answered.
+     * Index of the last applied entry, 0 if none. Entries up to it are not applied again. Other threads read it; it
+     * must cover every acknowledged entry.
      */
     long appliedIndex();
 
     /** Term of the entry at {@link #appliedIndex()}. */
     long appliedTerm();
 
-    /** Takes in entries in the order of the log, and answers their proposals. Bounded in entries and bytes. */
+    /** Applies entries in log order and completes their proposals. A batch is bounded in count and bytes. */
     void apply(List<CommittedEntry> batch);
 
     /**
-     * An entry without content: only the applied mark moves. May be kept back until the next {@link #apply} or {@link
+     * Advances the applied index past an entry without payload. May be deferred until the next {@link #apply} or {@link
      * #save}.
      */
     void appliedEmpty(long index, long term);
 
     /**
-     * Does ahead what {@link #save} would keep the apply thread waiting for. Called beside it before each save, a few times if
-     * entries come in meanwhile.
+     * Does slow work in advance so that {@link #save} blocks only briefly. Runs concurrently with apply before each
+     * save, several times if entries keep arriving.
      */
     default void prepareSave() {}
 
     /**
-     * Writes the whole state into the empty directory {@code dir}, quickly: the apply thread waits. The rest is done by
-     * what is returned. Making the files durable is the caller's work.
+     * Saves the state into the empty directory {@code dir}. This blocks the apply thread, so slow work belongs in the
+     * returned task. The caller fsyncs the files.
      */
     SnapshotWork save(Path dir) throws IOException;
 
-    /** Replaces the whole state by what {@link #save} once wrote; called only if {@code index} is newer. */
+    /** Replaces the whole state with the output of {@link #save}; called only if {@code index} is newer. */
     void load(Path dir, long index, long term) throws IOException;
 
     void leadershipChanged(Leadership leadership);

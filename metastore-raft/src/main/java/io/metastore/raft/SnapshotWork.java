@@ -2,7 +2,7 @@ package io.metastore.raft;
 
 import java.io.IOException;
 
-/** What is left to do of a snapshot after the apply thread went on. Runs once, on the snapshot thread. */
+/** The part of a snapshot that does not block apply. Runs once, on the snapshot thread. */
 @FunctionalInterface
 public interface SnapshotWork {
 

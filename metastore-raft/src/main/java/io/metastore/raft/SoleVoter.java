@@ -16,24 +16,22 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Makes a member that does not run the only voter of its group, for when the others will not come back (etcd:
- * server/etcdserver/bootstrap.go, ForceNewCluster). While another of them lives there may be two leaders afterwards.
+ * Makes a stopped member the only voter, after its peers are permanently lost (etcd: server/etcdserver/bootstrap.go,
+ * ForceNewCluster). If a peer is still running, there can be two leaders.
  *
- * <p>All that the log of the member holds counts as agreed on from then on, whether the group had come to that or not: which of
- * its last entries were agreed on is not on disk, and none that was may be lost.
+ * <p>The member's whole log becomes committed: the commit index is not persisted, and no committed entry may be lost.
  */
 public final class SoleVoter {
 
     private SoleVoter() {}
 
     /**
-     * Appends to the log, as one write, a configuration of this member alone and an entry behind it. Both are of a term that is new,
-     * so that no other member has entries of the same term and index. Does nothing where the log is empty and the group began with
-     * this member alone.
+     * Appends to the log, as one write, a configuration of this member alone and an entry after it. Both use a new
+     * term, so that no other member has entries of the same term and index. Does nothing where the log is empty and the
+     * group began with this member alone.
      *
-     * @param machine asked for what it has applied, nothing else
-     * @throws RaftStartException if the files are damaged or do not belong together, or there are none to go on from; the log is as
-     *     it was then
+     * @param machine only its applied index and term are read
+     * @throws RaftStartException if the files are corrupt, inconsistent or missing; the log is then unchanged
      */
     public static void force(RaftConfig config, ReplicatedStateMachine machine, ByteBuffer entry)
             throws RaftStartException {
@@ -61,17 +59,18 @@ public final class SoleVoter {
         try (SegmentedLog log = SegmentedLog.open(Directories.log(config.dir()), options, true)) {
             checks.run(log);
             if (checks.isOutdated(log)) {
-                log.reset(checks.snapshotIndex() + 1); // now, for what is appended here must stay
+                log.reset(checks.snapshotIndex()
+                        + 1); // now, so that the next start does not discard the appended entries
             }
             long last = log.lastIndex();
             if (last == 0 && config.voters().equals(List.of(config.memberId()))) {
-                return; // killed between its first vote and its first entry, it begins alone in any case
+                return; // killed between its first vote and its first entry: it starts as the sole voter anyway
             }
             if (last == 0) {
                 throw nothingThere(config);
             }
             long term = vote.term() + 1;
-            // First: a vote that is older than the log is damage.
+            // Write the vote first: a vote older than the log is treated as corruption.
             new Vote(term, PeerId.emptyPeer().toString()).write(Directories.meta(config.dir()), config.fsync());
             LogEntry alone = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
             alone.setId(new LogId(last + 1, term));

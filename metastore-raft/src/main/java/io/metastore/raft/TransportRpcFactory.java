@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.util.SPI;
 import io.metastore.raft.internal.rpc.TransportRpcClient;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the place of Bolt in jraft: calls go through {@link PeerTransport}, and jraft opens no listener. */
+/** Replaces Bolt in jraft: calls go through {@link PeerTransport}, and jraft opens no listener. */
 @SPI(name = "metastore", priority = 100)
 public final class TransportRpcFactory implements RaftRpcFactory {
 

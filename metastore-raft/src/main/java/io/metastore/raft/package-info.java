@@ -1,7 +1,7 @@
 /**
- * Agreement on an order of entries: SOFAJRaft behind a few small types. Knows nothing of keys.
+ * Raft consensus: a small API over SOFAJRaft, independent of the key-value model.
  *
- * <p>{@link io.metastore.raft.RaftNode} is what others hold.
+ * <p>The entry point is {@link io.metastore.raft.RaftNode}.
  */
 @NullMarked
 package io.metastore.raft;

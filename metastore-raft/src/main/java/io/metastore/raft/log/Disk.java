@@ -13,7 +13,7 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** File operations of the log that must reach the device, or, without fsync, must not wait for it. */
+/** The log's file operations. They are durable unless fsync is disabled. */
 final class Disk {
 
     private static final FileAttribute<?>[] PRIVATE_DIRECTORY = attributes("rwx------");
@@ -22,9 +22,7 @@ final class Disk {
     private final boolean fsync;
     private final LogObserver observer;
 
-    /**
-     * @param observer told how long each write and sync of records took
-     */
+    /** @param observer records how long each write and sync of records took */
     Disk(boolean fsync, LogObserver observer) {
         this.fsync = fsync;
         this.observer = observer;
@@ -40,7 +38,7 @@ final class Disk {
     }
 
     static void createDirectories(Path dir) throws IOException {
-        if (!Files.isDirectory(dir)) { // it may be a link to one, which Java before 17.0.14 would refuse
+        if (!Files.isDirectory(dir)) { // it may be a symlink to a directory, which Java before 17.0.14 would refuse
             Files.createDirectories(dir, PRIVATE_DIRECTORY);
         }
     }
@@ -70,14 +68,14 @@ final class Disk {
         }
     }
 
-    /** Content, and as much of the metadata as reading it back needs. */
+    /** fdatasync: the content and the metadata needed to read it. */
     void force(FileChannel channel) throws IOException {
         if (fsync) {
             channel.force(false);
         }
     }
 
-    /** Writes records that somebody waits for, and forces them to the device. */
+    /** Writes and fsyncs records. */
     void writeRecords(FileChannel channel, ByteBuffer records, long position) throws IOException {
         int bytes = records.remaining();
         long start = System.nanoTime();

@@ -5,8 +5,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of one frame, which is what a segment is a sequence of. Everything that changes the log is a frame
- * appended to it, nothing is ever overwritten, and no frame is written before the one ahead of it is durable.
+ * The header of a frame. A segment is a sequence of frames. Everything that changes the log is a frame
+ * appended to it, nothing is ever overwritten, and no frame is written before its predecessor is durable.
  *
  * <pre>
  *  0 int   magic
@@ -38,13 +38,13 @@ record Frame(Type type, long index, int records, int payloadBytes, int payloadCr
         START(2),
         /** Last in each segment: the index of the last entry. The next segment exists. */
         SEAL(3),
-        /** Entries above the index are gone. */
+        /** Truncates entries above the index. */
         TRUNCATE_SUFFIX(4),
-        /** Entries below the index are gone. */
+        /** Discards entries below the index. */
         TRUNCATE_PREFIX(5),
-        /** All entries are gone, the index is that of the next one. */
+        /** Discards all entries; the index is that of the next entry. */
         RESET(6),
-        /** Says no more than that all before it is durable; the index is that of the last entry. */
+        /** Marks all earlier frames as durable; the index is that of the last entry. */
         MARK(7);
 
         private final int code;

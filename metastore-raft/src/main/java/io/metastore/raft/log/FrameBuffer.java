@@ -3,7 +3,7 @@ package io.metastore.raft.log;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Where a frame of records is put together, to be written at once. The writing thread. */
+/** Assembles a frame of records for a single write. Writer thread only. */
 final class FrameBuffer {
 
     private static final int INITIAL_BYTES = 256 << 10;
@@ -12,7 +12,7 @@ final class FrameBuffer {
     private ByteBuffer kept = ByteBuffer.allocateDirect(INITIAL_BYTES);
     private ByteBuffer bytes = kept;
 
-    /** Takes the payload of {@code records}; what {@link #bytes} then holds lacks the header. */
+    /** Encodes {@code records} as the payload; the header in {@link #bytes} is not written yet. */
     Frame put(long firstIndex, List<LogRecord> records, int payloadBytes) {
         bytes = ofSize(Frame.sizeOf(payloadBytes)).position(Frame.HEADER_BYTES);
         for (LogRecord written : records) {

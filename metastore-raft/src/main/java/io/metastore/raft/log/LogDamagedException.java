@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What was once durable in the log is gone or changed; opening it would lose acknowledged writes without a word. */
+/** Durable log data is missing or corrupt. Using the log would silently lose acknowledged writes. */
 public final class LogDamagedException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -10,10 +10,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Which entries are alive, and in which segment. Guarded by the lock of {@link SegmentedLog}. */
+/** Maps live entries to segments. Guarded by the lock of {@link SegmentedLog}. */
 final class LogIndex {
 
-    /** In order of their ids; the last one takes the frames. */
+    /** Ordered by ID; the last is the active segment. */
     private final Deque<Segment> segments = new ArrayDeque<>();
 
     /** Indexes of live entries that are not {@link LogRecord#DATA}, ascending. */
@@ -37,7 +37,7 @@ final class LogIndex {
         return segments.getLast();
     }
 
-    /** From here on {@code segment} takes the frames; its first says that the next entry is {@code startIndex}. */
+    /** Makes {@code segment} active, with {@code startIndex} as the next entry. */
     void activate(Segment segment, long startIndex) {
         segment.startAt(startIndex);
         segments.addLast(segment);
@@ -119,14 +119,14 @@ final class LogIndex {
         last = next - 1;
     }
 
-    /** Takes out the segments at the old end that are not needed to find all of this again. */
+    /** Removes the oldest segments that recovery does not need to rebuild this index. */
     List<Segment> takeDead() {
         List<Segment> dead = new ArrayList<>();
         Iterator<Segment> oldestFirst = segments.iterator();
         Segment oldest = oldestFirst.next();
         while (oldestFirst.hasNext()) {
             Segment following = oldestFirst.next();
-            // Its start would be taken for that of the log, which other frames only ever move forward.
+            // Recovery would treat its start as the log's first index, which later frames can only advance.
             if (following.startIndex() > first) {
                 break;
             }

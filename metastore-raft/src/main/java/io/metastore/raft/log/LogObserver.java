@@ -1,6 +1,6 @@
 package io.metastore.raft.log;
 
-/** Told, on the thread that writes the log, how long its work with the disk took. Must not block. */
+/** Receives disk latencies on the log's writer thread. Must not block. */
 public interface LogObserver {
     LogObserver NONE = new LogObserver() {
         @Override
@@ -10,9 +10,9 @@ public interface LogObserver {
         public void synced(long nanos) {}
     };
 
-    /** Records were handed to the system. */
+    /** Records were written to the page cache. */
     void written(long bytes, long nanos);
 
-    /** They are on the device. */
+    /** Records were fsynced. */
     void synced(long nanos);
 }

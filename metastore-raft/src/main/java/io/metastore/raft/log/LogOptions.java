@@ -5,14 +5,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the log lies on disk.
+ * Storage settings of the log.
  *
  * @param segmentBytes size of every segment but the first
  * @param firstSegmentBytes size of the first one, small so that a new member starts at once
- * @param fsync false never forces anything to the device: only for tests that show what then is lost
- * @param observer told how long each write and sync of records took
- * @param highWaterMark a file outside the log directory that records the durable end of the log, so that an older copy of
- *     the directory is refused; null for none
+ * @param fsync false disables fsync; only for tests of data loss
+ * @param observer records how long each write and sync of records took
+ * @param highWaterMark a file outside the log directory that records the durable end of the log, so that an older copy
+ *     of the directory is refused; null for none
  */
 public record LogOptions(
         int segmentBytes,

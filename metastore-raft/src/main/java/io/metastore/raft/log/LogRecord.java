@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /**
  * One entry of the log, without its index.
  *
- * @param kind the writer's word for what {@code data} is; the log remembers where kinds other than {@link #DATA} are
+ * @param kind the caller-defined type of {@code data}; the log indexes kinds other than {@link #DATA}
  * @param checksum the writer's own checksum, kept as given
  */
 public record LogRecord(long term, byte kind, long checksum, ByteBuffer data) {

@@ -13,14 +13,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads all of the log at start and tells a torn end from damage.
+ * Scans the log at start-up and distinguishes a torn tail from corruption.
  *
- * <p>Frames are made durable one after the other. So only the last one may be incomplete: that is what a power cut
- * leaves, the entries in it were never acknowledged, and it is cut off. A bad frame with a later one behind it, in the
- * same segment or in the next, was durable once: the log refuses to open.
+ * <p>Frames are fsynced in order, so a power failure can tear only the last one. Its entries were never acknowledged,
+ * and it is discarded. A bad frame followed by another, in the same or the next segment, was once durable, so the log
+ * refuses to open.
  *
- * <p>After a kill or a failed fdatasync the last frame may be whole in the page cache and not on the device. So it is
- * written once more before another follows.
+ * <p>After a kill or a failed fdatasync, the last frame may exist only in the page cache. It is rewritten before the
+ * next append.
  */
 final class LogRecovery {
 
@@ -34,7 +34,7 @@ final class LogRecovery {
 
     private @Nullable Segment spare;
 
-    /** Has the last frame of all, which begins at {@link #lastFrame}; null if there is none. */
+    /** The segment with the last frame, at {@link #lastFrame}; null if there is none. */
     private @Nullable Segment newest;
 
     private long lastFrame;
@@ -54,11 +54,11 @@ final class LogRecovery {
     }
 
     /**
-     * Makes the last frame durable. Forcing it would not do: where that has failed before, the kernel takes what it
-     * holds for written.
+     * Rewrites and fsyncs the last frame. An fsync alone is not enough: after a failed one, the kernel marks the pages
+     * clean.
      *
-     * @throws IOException if the frame is another by now, for the kernel may also drop what it holds and read the
-     *     device; the next start finds the log without it
+     * @throws IOException if the frame has changed because the kernel evicted those pages; the next start recovers
+     *     without it
      */
     void rewriteLastFrame(Disk disk) throws IOException {
         Segment segment = newest;
@@ -131,7 +131,7 @@ final class LogRecovery {
         for (Segment segment : segments) {
             requireNotIdle(sealed);
             if (!sealed) {
-                // Prepared, perhaps; if it was begun, the one before it was complete.
+                // It may be preallocated; if it has frames, its predecessor must have been sealed.
                 if (decode(segment, Segment.HEADER_BYTES) != null) {
                     throw new LogDamagedException(
                             index.active().file, index.active().end, "the segment has lost its end");
@@ -148,7 +148,7 @@ final class LogRecovery {
         }
     }
 
-    /** Called when one more segment follows: such are made only while frames come. */
+    /** Called when another segment follows; segments are preallocated only after frames were written. */
     private void requireNotIdle(boolean sealed) throws IOException {
         Segment idle = spare;
         if (idle == null && !sealed && index.active().end == Segment.HEADER_BYTES) {
@@ -164,7 +164,7 @@ final class LogRecovery {
         return Frame.decode(window.buffer(), offset, segment.id, segment.incarnation);
     }
 
-    /** Takes in the frames of {@code segment}; whether the last of them says that it is complete. */
+    /** Replays the frames of {@code segment}; returns whether it is sealed. */
     private boolean replayed(Segment segment, boolean oldest) throws IOException {
         long position = Segment.HEADER_BYTES;
         while (position + Frame.HEADER_BYTES <= segment.size) {
@@ -210,13 +210,13 @@ final class LogRecovery {
         }
     }
 
-    /** Most of a new segment is: compared in one go, at a small part of the time that a look at each place takes. */
+    /** A new segment is mostly zeros, and a bulk comparison is much faster than checking each offset. */
     private boolean isZero(int from, int to) {
         int length = to - from;
         return window.buffer().slice(from, length).mismatch(zeros.slice(0, length)) < 0;
     }
 
-    /** @param from offset in the window of what is at {@code position} */
+    /** @param from offset in the window that corresponds to {@code position} */
     private void requireNoFrame(Segment segment, long bad, long position, int from, int to) throws IOException {
         for (int offset = from; offset < to; offset += Frame.ALIGNMENT) {
             if (Frame.mayStartAt(window.buffer(), offset, segment.incarnation)

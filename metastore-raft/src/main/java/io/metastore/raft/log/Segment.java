@@ -44,7 +44,7 @@ final class Segment implements AutoCloseable {
     private @Nullable FileChannel writer;
     private boolean closed;
 
-    /** Where the next frame goes. Changed by the writing thread, read by others for bounds only. */
+    /** Where the next frame goes. Changed by the writer thread, read by others for bounds only. */
     volatile long end = HEADER_BYTES;
 
     private long startIndex;
@@ -69,7 +69,7 @@ final class Segment implements AutoCloseable {
         return dir.resolve(String.format(Locale.ROOT, "%016x.log", id));
     }
 
-    /** Writes the header that makes {@code channel} segment {@code id}, with a new incarnation. Forces nothing. */
+    /** Writes the header that makes {@code channel} segment {@code id}, with a new incarnation. Does not fsync. */
     static void writeHeader(FileChannel channel, long id, long size) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
         header.putLong(0, MAGIC)
@@ -113,7 +113,7 @@ final class Segment implements AutoCloseable {
         }
     }
 
-    // ---- frames; the writing thread
+    // ---- frames; the writer thread
 
     long free() {
         return size - end;

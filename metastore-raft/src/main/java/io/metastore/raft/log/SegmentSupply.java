@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the next segment ready before it is needed, made of a dropped one where there is one, so that the writing thread
- * neither fills a file nor waits for a directory. Files are made on one background thread.
+ * Preallocates the next segment on a background thread, recycling dropped ones, so that the writer neither fills a file
+ * nor fsyncs a directory.
  */
 final class SegmentSupply {
 
@@ -28,8 +28,8 @@ final class SegmentSupply {
     private static final int FILL_BYTES = 1 << 20;
     private static final int FORCE_EVERY_BYTES = 4 << 20;
     /**
-     * About what one snapshot lets go: the log is never longer for it than it was just before, and most segments are made without
-     * filling a file with zeros.
+     * About as much as one snapshot frees: disk use never exceeds its previous level, and most segments need no zero
+     * fill.
      */
     private static final int MAX_FREE_FILES = 4;
 
@@ -37,13 +37,13 @@ final class SegmentSupply {
     private final Disk disk;
     private final ExecutorService background;
 
-    /** Files without a place in the log, to be made segments again. The background thread. */
+    /** Files to recycle. Background thread only. */
     private final Deque<Path> free = new ArrayDeque<>();
 
-    /** Hold nothing alive, but have their place in the log still, oldest first. The background thread. */
+    /** Segments without live entries that are still part of the log, oldest first. Background thread only. */
     private final Deque<Segment> dead = new ArrayDeque<>();
 
-    /** Being made, or ready. The writing thread. */
+    /** The segment being preallocated. Writer thread only. */
     private @Nullable Future<Segment> next;
 
     SegmentSupply(Path dir, Disk disk, ExecutorService background) {
@@ -90,10 +90,11 @@ final class SegmentSupply {
             }
         }
         try {
-            // In the background, too: dropped files, which are known there, may have all the room that a disk has left.
+            // Also on the background thread, which owns the recycled files: they may be the only space left on the
+            // disk.
             return await(begin(id, Math.max(size, minSize)));
         } catch (ExecutionException e) {
-            throw new IOException("no segment can be made: " + e.getCause(), e.getCause());
+            throw new IOException("cannot create a log segment: " + e.getCause(), e.getCause());
         }
     }
 
@@ -124,7 +125,7 @@ final class SegmentSupply {
         }
     }
 
-    /** Gives back segments that hold nothing alive, oldest first. */
+    /** Releases segments without live entries, oldest first. */
     void retire(List<Segment> segments) {
         if (segments.isEmpty()) {
             return;
@@ -135,7 +136,7 @@ final class SegmentSupply {
         });
     }
 
-    /** One by one, and none before those ahead of it: a log that lacks a segment in the middle would look damaged. */
+    /** Strictly in order: recovery treats a gap between segments as corruption. */
     private void dropDead() {
         while (!dead.isEmpty()) {
             Segment oldest = dead.getFirst();
@@ -169,7 +170,7 @@ final class SegmentSupply {
         try {
             return make(file, id, size, recycled);
         } catch (IOException e) {
-            // On a disk that is full it has the last bytes, which others can use.
+            // On a full disk, free the space that the partial file holds.
             try {
                 Files.deleteIfExists(file);
             } catch (IOException left) {

@@ -17,23 +17,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The raft log as append-only files of a fixed size: one write and one fdatasync per batch, no file ever grows.
+ * The Raft log as append-only files of a fixed size: one write and one fdatasync per batch, no file ever grows.
  *
- * <p>Everything, truncation too, is a {@link Frame} appended to the newest {@link Segment}; what that means after a
- * crash is {@link LogRecovery}'s. One thread at a time writes (jraft's log thread), any thread reads. After a failed
- * write or fdatasync nothing is written any more: what then is on the device, nobody knows.
+ * <p>Everything, truncation too, is a {@link Frame} appended to the newest {@link Segment}; {@link LogRecovery} replays
+ * them after a crash. One thread at a time writes (jraft's log thread), any thread reads. After a failed write or
+ * fdatasync all writes are rejected, because the state on disk is unknown.
  */
 public final class SegmentedLog implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentedLog.class);
 
     private static final int MAX_FRAME_PAYLOAD_BYTES = 8 << 20;
-    /** What is lost from the end of the log is found unless it is younger than this. */
+    /** Loss of the log's tail is detected unless the tail is younger than this. */
     private static final long STABLE_MARK_PERIOD_MILLIS = 20;
 
     private static final long CLOSE_SECONDS = 30;
     private static final long WRITE_SECONDS = 5;
-    /** So soon who waits for an entry notices that the log has failed or is closed. */
+    /** How often a waiter checks whether the log has failed or closed. */
     private static final long HEALTH_MILLIS = 100;
 
     private final LogOptions options;
@@ -43,7 +43,7 @@ public final class SegmentedLog implements AutoCloseable {
     private final StableMark stableMark;
     private @Nullable HighWaterMark highWaterMark;
 
-    /** Guards the index; held to write it, not to write the file. */
+    /** Guards the index; not held during file writes. */
     private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
 
     private final Lock readLock = lock.readLock();
@@ -52,20 +52,20 @@ public final class SegmentedLog implements AutoCloseable {
 
     private final RecordReader reader = new RecordReader();
 
-    /** Held for each change, so that who closes the log does not write where a change is still being written. */
+    /** Held for each change, so that close does not write concurrently with it. */
     private final ReentrantLock writing = new ReentrantLock();
 
-    /** Notified whenever more is durable. */
+    /** Notified when the durable index advances. */
     private final Object progress = new Object();
 
-    // ---- the writing thread
+    // ---- the writer thread
     private final FrameBuffer buffer = new FrameBuffer();
 
     private Segment active;
 
     private volatile StableMark.Position durable;
     private volatile long lastTerm;
-    /** When the change began that is being written; 0 if there is none. */
+    /** Start time of the current write; 0 if there is none. */
     private volatile long writingSince;
 
     private volatile @Nullable IOException failure;
@@ -91,7 +91,7 @@ public final class SegmentedLog implements AutoCloseable {
     /**
      * Opens the log in {@code dir}, or starts one there.
      *
-     * @param mustExist whether something else says that there was a log: then an empty directory is damage
+     * @param mustExist whether other files prove that a log existed, so that an empty directory is an error
      * @throws LogDamagedException if something that was durable is missing or changed
      */
     public static SegmentedLog open(Path dir, LogOptions options, boolean mustExist) throws IOException {
@@ -164,7 +164,7 @@ public final class SegmentedLog implements AutoCloseable {
         if (active.end == Segment.HEADER_BYTES) {
             control(Frame.Type.START, index.last() + 1);
         } else {
-            // From now on a bad frame before this one is damage, not the torn end of the last run.
+            // From now on a bad frame before this one is corruption, not the torn tail of the last run.
             control(Frame.Type.MARK, index.last());
         }
         supply.retire(index.takeDead());
@@ -177,7 +177,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    // ---- what there is; any thread
+    // ---- queries; any thread
 
     /** Index of the first entry, or of the next one if there is none. */
     public long firstIndex() {
@@ -199,7 +199,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    /** Index of the last entry that is durable. Takes no lock, and may be late for what is dropped just now. */
+    /** Index of the last entry that is durable. Takes no lock, and may lag behind a concurrent truncation. */
     public long durableIndex() {
         return durable.lastIndex();
     }
@@ -286,7 +286,7 @@ public final class SegmentedLog implements AutoCloseable {
         return termAt(index) == term || index < firstIndex();
     }
 
-    /** For how long what is being written has taken; 0 if nothing is. */
+    /** Elapsed time of the current write; 0 if there is none. */
     public long writingNanos() {
         long since = writingSince;
         return since == 0 ? 0 : System.nanoTime() - since;
@@ -302,7 +302,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    // ---- changes; the writing thread
+    // ---- changes; the writer thread
 
     /** Appends entries from {@code firstIndex} on, which must be the next; they are durable when this returns. */
     public void append(long firstIndex, List<LogRecord> records) throws IOException {
@@ -318,7 +318,7 @@ public final class SegmentedLog implements AutoCloseable {
         });
     }
 
-    /** Writes as many records from {@code from} on as one frame takes; returns the one to go on with. */
+    /** Writes one frame of records starting at {@code from}; returns the position of the next record. */
     private int appendFrame(List<LogRecord> records, int from) throws IOException {
         int maxPayloadBytes = Math.min(MAX_FRAME_PAYLOAD_BYTES, options.segmentBytes() / 4);
         int payloadBytes = 0;
@@ -369,7 +369,7 @@ public final class SegmentedLog implements AutoCloseable {
             throw new IOException(String.format(Locale.ROOT, "an entry of %d bytes is too large for the log", size));
         }
         Segment next = supply.take(active.id + 1, options.segmentBytes(), minSize);
-        // Durable before the first frame of the next segment: whoever finds the seal looks for that segment.
+        // Durable before the first frame of the next segment: after a seal, recovery expects that segment.
         active.writeControl(Frame.Type.SEAL, index.last(), disk);
         active.closeWriter();
         next.writeControl(Frame.Type.START, index.last() + 1, disk);
@@ -394,7 +394,7 @@ public final class SegmentedLog implements AutoCloseable {
         });
     }
 
-    /** Drops entries above {@code lastKept}; they are gone for good when this returns. */
+    /** Drops entries above {@code lastKept}; the truncation is durable when this returns. */
     public void truncateSuffix(long lastKept) throws IOException {
         change(() -> {
             if (lastKept >= index.last()) {
@@ -495,25 +495,24 @@ public final class SegmentedLog implements AutoCloseable {
                 stableMark.write(now);
             }
         } catch (IOException e) {
-            log.warn("stable position of the log could not be noted", e);
+            log.warn("cannot record the stable position of the log", e);
         }
     }
 
-    /** The segment that takes the frames. */
+    /** The active segment. */
     Segment active() {
         return active;
     }
 
-    /** Waits until files are as they will be if nothing else changes. */
+    /** Waits for background file operations. */
     void awaitBackground() throws InterruptedException, ExecutionException {
         background.submit(() -> {}).get();
     }
 
     /**
-     * Waits for a change under way.
+     * Waits for the current write, then closes the log.
      *
-     * @throws IOException if it does not end, because the disk does not answer: then the files stay open, for what is being
-     *     written may still come
+     * @throws IOException if the disk has stalled; the files then stay open, because the write may still complete
      */
     @Override
     public void close() throws IOException {
@@ -562,7 +561,7 @@ public final class SegmentedLog implements AutoCloseable {
         background.shutdown();
         try {
             if (!background.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-                log.warn("preparing a segment did not end in time");
+                log.warn("timed out preallocating a segment");
                 background.shutdownNow();
             }
         } catch (InterruptedException e) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file that records how far the log was durable at some time: the log may be longer, never shorter.
  *
- * <p>Two slots are written in turn, so that a torn write leaves the older note.
+ * <p>Two slots are written in turn, so that a torn write leaves the older mark.
  */
 final class StableMark implements AutoCloseable {
 
@@ -57,7 +57,7 @@ final class StableMark implements AutoCloseable {
         }
     }
 
-    /** Null if there is no note yet. */
+    /** Null if there is no mark yet. */
     @Nullable
     Position position() {
         return position;

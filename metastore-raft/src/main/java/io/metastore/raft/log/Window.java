@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a segment in large pieces and hands out small ones. Not safe for threads. */
+/** A read-ahead buffer over a segment. Not thread-safe. */
 final class Window {
 
     private ByteBuffer buffer;

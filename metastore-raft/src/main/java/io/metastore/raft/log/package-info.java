@@ -1,4 +1,4 @@
-/** The raft log on disk: append-only segments of a fixed size, which refuse to open when damaged. Knows bytes only. */
+/** The Raft log on disk: fixed-size, append-only segments with corruption detection. Payloads are opaque bytes. */
 @NullMarked
 package io.metastore.raft.log;
 

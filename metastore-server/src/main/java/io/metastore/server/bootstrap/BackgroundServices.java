@@ -77,7 +77,7 @@ record BackgroundServices(
         RaftNode raft = replica.raft();
         Proposer replicator = replica.replicator();
         MembershipKeeper keeper = new MembershipKeeper(raft, state.members(), replicator::submitNothing);
-        threads.repeat(MEMBERSHIP_INTERVAL, keeper::follow);
+        threads.repeat(MEMBERSHIP_INTERVAL, keeper::tick);
         Membership membership = new Membership(
                 state.members(),
                 raft,
@@ -92,7 +92,7 @@ record BackgroundServices(
                         InstantSource.system()));
         if (config.promoteWhenReady()) {
             SelfPromotion promotion = new SelfPromotion(replica.memberId(), state.members(), membership::promote);
-            threads.repeat(SelfPromotion.INTERVAL, promotion::follow);
+            threads.repeat(SelfPromotion.INTERVAL, promotion::tick);
         }
         return membership;
     }
@@ -104,13 +104,13 @@ record BackgroundServices(
         Proposer replicator = replica.replicator();
         ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), replicator::submit);
-        threads.repeat(ClusterVersionKeeper.INTERVAL, versions::follow);
+        threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);
         InboundPartitionDetector uncalled = new InboundPartitionDetector(
                 () -> raft.leadership().self() ? raft.members().voters() : Set.of(),
                 replica.peers()::isOneWay,
                 System::nanoTime,
                 () -> handover.beginHandOver().isPresent());
-        threads.repeat(InboundPartitionDetector.INTERVAL, uncalled::follow);
+        threads.repeat(InboundPartitionDetector.INTERVAL, uncalled::tick);
         disk.check();
         threads.repeat(Duration.ofSeconds(1), () -> {
             disk.check();

@@ -248,7 +248,7 @@ final class MemberStarter {
                 startReplicator(memberId, raft, peers.network(), own, applier, instrumentation.requests());
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, replicator);
         startParting(replica);
-        threads.repeat(MemberListFlusher.INTERVAL, members::follow);
+        threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         FullGcTrigger.ofServer(() -> applier.hasWorkedFor(LONG_APPLY))
                 .ifPresent(garbage -> threads.repeat(FullGcTrigger.EVERY, garbage::look));
         return replica;
@@ -397,7 +397,7 @@ final class MemberStarter {
                 replica.peers()::keep,
                 replica.peers()::forget,
                 this::removed);
-        threads.repeat(MemberRemovalMonitor.INTERVAL, parting::follow);
+        threads.repeat(MemberRemovalMonitor.INTERVAL, parting::tick);
     }
 
     /** @param foundsAlone whether the next start would contact no peer, and so could not detect the loss again */

@@ -23,26 +23,26 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The identity of this member, and the members it can contact at first (etcd: etcdserver/bootstrap.go). The identity is
- * read from the data directory. Without one there, or without a log, a founding member computes it from
- * {@code --initial-cluster} or what DNS says ({@link DnsDiscovery}), and one that joins asks a running member.
+ * read from the data directory. Without one there, or without a log, an initial member computes it from {@code
+ * --initial-cluster} or DNS ({@link DnsDiscovery}), and a joining member queries a running member.
  *
  * @param founders the members of a new cluster; empty if there is a cluster already
- * @param contacts whom to contact until the member list is known here
+ * @param contacts the peers to contact until the member list is known here
  */
 public record Bootstrap(Identity identity, List<Member> founders, List<Member> contacts) {
     private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
-    /** For the members that have not heard yet of the one that was just added. */
-    private static final Duration JOIN_PATIENCE = Duration.ofSeconds(2);
+    /** How long to wait for peers to learn of a newly added member. */
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * Finds the identity. Until it is stored the directory keeps the one that it has.
+     * Resolves the identity without storing it.
      *
-     * @throws StartException if the cluster does not know this member, or knows it as one that has run elsewhere
+     * @throws StartException if the cluster does not know this member, or it has already run elsewhere
      */
     public static Bootstrap of(ServerConfig config, DataDirectory data, PeerDialer dialer) throws StartException {
         InitialCluster cluster = told(config, data);
         if (data.isFounded()) {
-            // The flags count only until the member list is agreed on; etcd ignores them from here on too.
+            // The flags count only until the member list is committed; etcd ignores them from here on too.
             Identity identity = Identity.read(data);
             if (data.isLost()) {
                 throw dataIsGone(identity.memberId());
@@ -55,7 +55,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             if (data.hasLog()) {
                 return new Bootstrap(identity, soleFounder(identity, config), List.of());
             }
-            // A start that failed, of an address in use perhaps, before it could vote: its flags were others.
+            // An earlier start with different flags failed before voting, for example on an address in use.
         }
         Bootstrap found;
         try {
@@ -72,7 +72,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         return found;
     }
 
-    /** Who belongs to the cluster, by the flags or by DNS. Who has served from here mostly needs neither. */
+    /** The initial cluster from flags or DNS. A restarting member rarely needs either. */
     private static InitialCluster told(ServerConfig config, DataDirectory data) throws StartException {
         boolean hasServed = data.isFounded() && data.hasLog() && !data.isNew();
         if (hasServed || !config.discovery().isAsked()) {
@@ -91,8 +91,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /**
-     * With the others, for a member that has served and whose state has no member list: it was killed before that was on disk. Its
-     * log has the list, but it needs them to go on in that. Where flags name them they are here already; else DNS is asked again.
+     * Adds contacts for a member that has served but was killed before its member list was flushed. The log has the
+     * list, but replaying it needs the peers. Queries DNS again unless the flags name them.
      */
     public Bootstrap withOthers(ServerConfig config) {
         return withOthers(config, new DnsDiscovery(DnsDiscovery.SYSTEM));
@@ -107,7 +107,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             Bootstrap told = founding(cluster, cluster.peerUrlsByName().getOrDefault(config.name(), List.of()));
             return identity.equals(told.identity) ? told : this;
         } catch (ConfigException unknown) {
-            LOG.warn("the other members are not known until they call reason={}", unknown.getMessage());
+            LOG.warn("peer addresses are unknown until peers connect reason={}", unknown.getMessage());
             return this;
         }
     }
@@ -115,8 +115,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     /**
      * Stores the identity in a data directory that has none, or that of a start that failed.
      *
-     * @param appliedIndex what the state in the directory holds
-     * @throws StartException if that is another member's, whose log may come back
+     * @param appliedIndex the applied index of the stored state
+     * @throws StartException if that state belongs to another member, whose log may yet be restored
      */
     public void store(DataDirectory data, long appliedIndex) throws StartException {
         if (data.isFounded()) {
@@ -127,8 +127,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             if (appliedIndex > 0) {
                 throw new StartException(String.format(
                         Locale.ROOT,
-                        "%s holds entries of member %x up to %d, but there is no raft log in %s:"
-                                + " bring it back, or remove this member and add it anew",
+                        "%s holds entries of member %x up to %d, but there is no raft log in %s: restore it, or remove this member and add it again",
                         data.state(),
                         stored.memberId(),
                         appliedIndex,
@@ -138,7 +137,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         identity.write(data);
     }
 
-    /** As if this member had been alone from the beginning. */
+    /** The same identity as a single-member cluster. */
     public Bootstrap alone() {
         List<Member> me = founders.stream()
                 .filter(member -> member.id() == identity.memberId())
@@ -159,8 +158,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /**
-     * This member, if it has founded its cluster alone, which the cluster's id tells. It may have been killed before its log said
-     * that it has a vote, and there is nobody else to say so.
+     * This member, if the cluster ID shows that it was the only initial member. It may have been killed before logging
+     * its configuration, and no peer can supply that.
      */
     private static List<Member> soleFounder(Identity identity, ServerConfig config) {
         long self = identity.memberId();
@@ -180,7 +179,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                                     && find(mine, answer)
                                             .filter(known -> !hasRun(known))
                                             .isPresent(),
-                            JOIN_PATIENCE)
+                            JOIN_TIMEOUT)
                     .orElseThrow(() -> new StartException(
                             "cannot fetch cluster info from peer urls: could not retrieve cluster information from"
                                     + " the given URLs"));
@@ -212,8 +211,8 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /**
-     * A member that has lost its data must not start as if it were new: it could vote twice in one term, and the others
-     * count on what it had. Here one that founds the cluster.
+     * Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
+     * relies on entries that it no longer has.
      */
     private static void refuseIfStartedBefore(Bootstrap found, List<URI> others, PeerDialer dialer)
             throws StartException {
@@ -231,12 +230,12 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         }
     }
 
-    /** A founder has a name from the beginning, but client URLs only when it has published itself. */
+    /** An initial member has a name from the beginning, but client URLs only when it has published itself. */
     static boolean hasRun(Member member) {
         return !member.clientUrls().isEmpty();
     }
 
-    /** Why a member does not start that the others know as one that has served, and that has no data. */
+    /** The error for a member that has served before but has no data. */
     public static StartException dataIsGone(long member) {
         return new StartException(String.format(
                 Locale.ROOT,

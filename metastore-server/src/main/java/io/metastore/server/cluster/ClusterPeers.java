@@ -24,26 +24,26 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the network of members in step with the member list. */
+/** Keeps the peer network in sync with the member list. */
 public final class ClusterPeers {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPeers.class);
 
     /** A message carries entries of some MiB, and one more of any size. */
     private static final int MESSAGE_OVERHEAD_BYTES = 4 << 20;
     /**
-     * Taken in however little this member takes from clients. The others may take more, as while that is raised one member after
-     * the other, and an entry that does not get here would hold up all that follow it.
+     * Accepted regardless of the local request size limit. Peers may have a higher one, as in a rolling change, and a
+     * rejected entry would block replication.
      */
     private static final long LEAST_MESSAGE_BYTES = 32L << 20;
 
     private ClusterPeers() {}
 
     /**
-     * Listens for the others, and connects to them.
+     * Listens for peers, and connects to them.
      *
      * @param blocking looks up the names in certificates and stores peer URLs
-     * @param formerLife asked when another member says that this one has served
-     * @throws IOException if an address cannot be bound, or the files of certificates not be used
+     * @param dataLoss consulted when a peer reports that this one has served
+     * @throws IOException if an address cannot be bound, or the certificate files are unusable
      */
     public static PeerNetwork start(
             ServerConfig config,
@@ -54,7 +54,7 @@ public final class ClusterPeers {
             String threadPrefix,
             ScheduledExecutorService timer,
             Runnable onRemoved,
-            DataLossDetector formerLife)
+            DataLossDetector dataLoss)
             throws IOException {
         long self = bootstrap.identity().memberId();
         List<Listener> listeners = config.peers().listeners();
@@ -77,7 +77,7 @@ public final class ClusterPeers {
                         threadPrefix,
                         timer,
                         onRemoved),
-                new View(bootstrap.identity().clusterId(), members, formerLife));
+                new View(bootstrap.identity().clusterId(), members, dataLoss));
         PeerUrlFile file = new PeerUrlFile(config.dataDir().resolve("member").resolve("peers"), bootstrap.identity());
         List<Member> contacts = new ArrayList<>(bootstrap.contacts());
         if (!config.forceNewCluster()) {
@@ -90,7 +90,7 @@ public final class ClusterPeers {
             }
         }
         members.onChange(() -> {
-            follow(network, members);
+            syncMembers(network, members);
             storeLater(file, members, blocking);
         });
         return network;
@@ -109,7 +109,7 @@ public final class ClusterPeers {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(LEAST_MESSAGE_BYTES, own));
     }
 
-    private static void follow(PeerNetwork network, MemberStore members) {
+    private static void syncMembers(PeerNetwork network, MemberStore members) {
         Map<Long, List<URI>> urls = new HashMap<>();
         for (Member member : members.members()) {
             urls.put(member.id(), urls(member));
@@ -117,7 +117,7 @@ public final class ClusterPeers {
         network.setMembers(urls);
     }
 
-    /** Those that lead somewhere: nothing that the cluster has agreed on may end its members. */
+    /** Skips invalid URLs: committed data must never crash a member. */
     static List<URI> urls(Member member) {
         return member.peerUrls().stream()
                 .flatMap(url -> urlOf(url).stream())
@@ -133,7 +133,7 @@ public final class ClusterPeers {
         }
     }
 
-    private record View(long clusterId, MemberStore store, DataLossDetector formerLife) implements ClusterView {
+    private record View(long clusterId, MemberStore store, DataLossDetector dataLoss) implements ClusterView {
 
         @Override
         public boolean wasRemoved(long member) {
@@ -153,8 +153,8 @@ public final class ClusterPeers {
         }
 
         @Override
-        public boolean remembersServing(long teller) {
-            return formerLife.isRemembered(teller);
+        public boolean remembersServing(long reporter) {
+            return dataLoss.isRemembered(reporter);
         }
     }
 }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader: has the cluster agree on the version of its members, or on the older one that it is to go back to (etcd:
- * server/etcdserver/version/monitor.go). Its state is the maintenance thread's.
+ * On the leader: proposes the cluster version, which is the members' version or the downgrade target (etcd:
+ * server/etcdserver/version/monitor.go). Confined to the maintenance thread.
  */
 public final class ClusterVersionKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterVersionKeeper.class);
@@ -32,15 +32,15 @@ public final class ClusterVersionKeeper {
         this.submit = submit;
     }
 
-    /** Proposes the version that is due, unless it is agreed on or on its way. Called again and again. */
-    public void follow() {
-        String agreed = members.clusterVersion();
+    /** Proposes the target version unless it is committed or in flight. Called periodically. */
+    public void tick() {
+        String committed = members.clusterVersion();
         String target = members.downgradeTarget();
         String due = target.isEmpty() ? Version.CLUSTER : target;
-        if (!leads.getAsBoolean() || !underWay.isDone() || agreed.isEmpty() || agreed.equals(due)) {
+        if (!leads.getAsBoolean() || !underWay.isDone() || committed.isEmpty() || committed.equals(due)) {
             return;
         }
-        LOG.info("updating cluster version from={} to={}", agreed, due);
+        LOG.info("updating cluster version from={} to={}", committed, due);
         underWay = submit.apply(new Command.SetClusterVersion(due)).handle((outcome, failure) -> {
             if (failure == null) {
                 LOG.info("cluster version is updated cluster-version={}", due);

@@ -11,16 +11,16 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
- * From who takes part in raft to who is meant to, one step at a time: the member list is agreed on first, raft's configuration
- * follows. A new voter is a learner there until it has caught up, so that adding one that never starts takes no quorum away.
+ * Plans single-step changes from the Raft configuration to the committed member list. A new voter stays a Raft learner
+ * until it has caught up, so adding a member that never starts cannot cost the quorum.
  */
 final class ConfChangePlanner {
 
     private ConfChangePlanner() {}
 
     /**
-     * The next configuration; the same if there is nothing to do. Who leads is the last to leave: of two it has the other
-     * lead first, and if that one was to leave too, each would give the lead back.
+     * The next configuration; the same if there is nothing to do. The leader is removed last: of two voters it first
+     * transfers leadership, and if both were leaving they would pass it back and forth.
      *
      * @param caughtUp whether a learner has nearly all of the log
      */

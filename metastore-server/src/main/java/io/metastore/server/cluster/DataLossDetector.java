@@ -6,18 +6,18 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Whether this member is the one that others know by its id. One that has lost its data, and found nobody to ask, has
- * begun as if it were new. It is found out when another says that it has served, and must not vote then. Any thread.
+ * Detects that this member has lost its data. If no peer was reachable at start-up, such a member starts as new. It
+ * must not vote once a peer reports that it has served before. Thread-safe.
  *
- * <p>One that has founded its cluster alone serves at once, and has data of its own from then on, at its next start
- * too. But nobody can know it whom it does not know.
+ * <p>A single initial member serves immediately, so it has data again, also after a restart. Its loss shows when the
+ * report comes from a peer that is missing from its member list.
  */
 public final class DataLossDetector {
 
     /**
-     * So long after it has founded a cluster alone a member ends when it is found out. Others that run call it within
-     * seconds. Those that come later may be left of a cluster that was given up: they are not heard, but this one may
-     * have data by then that count.
+     * How long after bootstrapping alone a member exits on detecting data loss. Running peers connect within seconds.
+     * Later ones may belong to an abandoned cluster, and this member may have valuable data by then, so they are only
+     * rejected.
      */
     static final Duration YOUNG = Duration.ofMinutes(1);
 
@@ -26,7 +26,7 @@ public final class DataLossDetector {
     private final LongSupplier nanoTime;
     private final long sinceNanos;
     private final Runnable onLoss;
-    /** Whether it has founded its cluster alone, and its log had nobody else when it was opened. */
+    /** Whether this member bootstrapped alone and its log had no other member when opened. */
     private volatile boolean alone;
 
     @GuardedBy("this")
@@ -36,12 +36,12 @@ public final class DataLossDetector {
     private boolean lost;
 
     /**
-     * Begins with what the data directory says.
+     * Starts from the state of the data directory.
      *
-     * @param served whether this member has served from here, or is to serve without asking anybody
-     * @param foundedAlone whether its cluster began with nobody else: who knows it must be known here first
-     * @param begins whether there were no data here before this start
-     * @param onLoss told that the data is gone, perhaps again and again; must not block for long
+     * @param served whether this member has served from this directory, or will serve without consulting peers
+     * @param foundedAlone whether it was the only initial member, so that it must know every peer that knows it
+     * @param begins whether the directory had no data before this start
+     * @param onLoss called on data loss, possibly repeatedly; must not block for long
      */
     public DataLossDetector(
             MemberStore members,
@@ -59,27 +59,27 @@ public final class DataLossDetector {
         this.onLoss = onLoss;
     }
 
-    /** The log has others. The state may not have them yet: it can be behind the log after a kill. */
+    /** Records that the log has other members. After a crash the state can lag behind the log. */
     public void hasOthersInLog() {
         alone = false;
     }
 
     /**
-     * From here on others may hear that this member serves.
+     * Call before peers can learn that this member serves.
      *
-     * @return false if it was found out before: then it must not
+     * @return false if data loss was detected, in which case it must not serve
      */
     public synchronized boolean serves() {
         served = !lost;
         return served;
     }
 
-    /** Asked when another member says that this one has served: whether that is known here, too. */
-    synchronized boolean isRemembered(long teller) {
+    /** Whether local state confirms a peer's report that this member has served. */
+    synchronized boolean isRemembered(long reporter) {
         boolean toldByStranger = alone
                 && members.members().size() <= 1
                 && members.removed().isEmpty()
-                && members.find(teller).isEmpty();
+                && members.find(reporter).isEmpty();
         boolean young = begins && nanoTime.getAsLong() - sinceNanos < YOUNG.toNanos();
         if (!served || (toldByStranger && young)) {
             lost = true;

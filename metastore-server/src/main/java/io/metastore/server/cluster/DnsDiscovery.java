@@ -20,12 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the members of a cluster in DNS (etcd: server/embed/config.go, GetDNSClusterNames). SRV records of
- * {@code _etcd-server-ssl._tcp.<domain>} lead to members that speak TLS with each other, those of
- * {@code _etcd-server._tcp.<domain>} to others.
+ * Finds the members of a cluster in DNS (etcd: server/embed/config.go, GetDNSClusterNames). SRV records of {@code
+ * _etcd-server-ssl._tcp.<domain>} name TLS peers, those of {@code _etcd-server._tcp.<domain>} plaintext peers.
  */
 final class DnsDiscovery {
-    /** The name servers that the system asks. */
+    /** Uses the system's name servers. */
     static final String SYSTEM = "dns:";
 
     private static final Logger LOG = LoggerFactory.getLogger(DnsDiscovery.class);
@@ -33,17 +32,17 @@ final class DnsDiscovery {
 
     private final String servers;
 
-    /** @param servers as JNDI has them, such as {@code dns://10.0.0.1:53} */
+    /** @param servers in JNDI syntax, such as {@code dns://10.0.0.1:53} */
     DnsDiscovery(String servers) {
         this.servers = servers;
     }
 
     /**
-     * Asks, which takes some seconds where no name server answers. The others are named by where they are: what they are called
-     * they say themselves when they have started.
+     * Queries DNS, which takes seconds if no server responds. Peers are named by address until they publish their
+     * names.
      *
-     * @param name of this member, which is found by its URLs
-     * @throws ConfigException if it is not
+     * @param name the name of this member, which is matched by URL
+     * @throws ConfigException if no record matches
      */
     InitialCluster find(DiscoverySrv where, String name, List<URI> ownUrls, String token) throws ConfigException {
         String suffix = where.serviceName().isEmpty() ? "" : "-" + where.serviceName();
@@ -72,8 +71,8 @@ final class DnsDiscovery {
         return new InitialCluster(members, token);
     }
 
-    /** Host and port of each record; none if nobody knows the name. */
-    @SuppressWarnings("BanJNDI") // the provider is DNS's, which makes no objects of what it is told
+    /** Host and port of each record; empty if the name does not exist. */
+    @SuppressWarnings("BanJNDI") // the DNS provider does not deserialize objects
     private List<String> places(String service) throws NamingException {
         Properties environment = new Properties();
         environment.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");

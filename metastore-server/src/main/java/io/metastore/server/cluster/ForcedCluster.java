@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member goes on alone with all that it has, because the others will not come back: raft's configuration and the member list
- * end with it, and the others count as removed (etcd: server/etcdserver/bootstrap.go, ForceNewCluster).
+ * Implements {@code --force-new-cluster}: keeps this member's data and removes all peers from the Raft configuration
+ * and the member list (etcd: server/etcdserver/bootstrap.go, ForceNewCluster).
  */
 public final class ForcedCluster {
     private static final Logger LOG = LoggerFactory.getLogger(ForcedCluster.class);
@@ -23,10 +23,10 @@ public final class ForcedCluster {
     private ForcedCluster() {}
 
     /**
-     * Writes it into the log, before raft starts.
+     * Appends the change to the log, before Raft starts.
      *
      * @throws StartException if this member was removed from the cluster
-     * @throws RaftStartException if its files are damaged, or hold nothing to go on from
+     * @throws RaftStartException if its files are corrupt or empty
      */
     public static void force(RaftConfig raft, MemberStore members, ReplicatedStateMachine machine)
             throws StartException, RaftStartException {

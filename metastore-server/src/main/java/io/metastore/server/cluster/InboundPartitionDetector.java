@@ -10,37 +10,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has another member lead when the others cannot call this one, as behind a firewall that lets nothing in. Heartbeats and their
- * answers travel on the leader's own connections, so raft sees nothing wrong, while what the others forward never arrives.
+ * Transfers leadership when followers cannot connect to the leader, for example through an inbound firewall. Heartbeats
+ * use the leader's own connections, so Raft sees no fault, but forwarded requests never arrive.
  *
- * <p>Only where those others are a majority: else they could elect nobody, and the leader serves its own clients at least. Its
- * state is the maintenance thread's.
+ * <p>Acts only if those followers form a quorum. Otherwise they could not elect a leader, and this one at least serves
+ * its own clients. Confined to the maintenance thread.
  */
 public final class InboundPartitionDetector {
     private static final Logger LOG = LoggerFactory.getLogger(InboundPartitionDetector.class);
 
-    /** Between two calls of {@link #follow}. */
+    /** The interval between calls to {@link #tick}. */
     public static final Duration INTERVAL = Duration.ofMillis(250);
 
-    /** More than an attempt to connect that gets no answer takes, with the pause before the next. */
-    private static final Duration PATIENCE = Duration.ofSeconds(5);
+    /** Longer than a connect timeout plus the retry delay. */
+    private static final Duration INITIAL_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration MOST_PATIENCE = Duration.ofMinutes(1);
+    private static final Duration MAX_TIMEOUT = Duration.ofMinutes(1);
 
     private final Supplier<Set<Long>> votersLed;
     private final LongPredicate isOneWay;
     private final LongSupplier nanoTime;
     private final BooleanSupplier handOver;
-    private long patienceNanos = PATIENCE.toNanos();
+    private long timeoutNanos = INITIAL_TIMEOUT.toNanos();
     private boolean uncalled;
     private long sinceNanos;
 
     /**
-     * Makes one that has been called until now.
+     * Creates a detector that initially assumes no partition.
      *
-     * @param votersLed all members with a vote while this one leads, else none
-     * @param isOneWay whether this member has a connection to one that has none to it
-     * @param handOver begins to have another lead, without waiting; false if raft refuses that for now
+     * @param votersLed the voters while this member is the leader, otherwise empty
+     * @param isOneWay whether a peer has an outbound but no inbound connection
+     * @param handOver starts a leadership transfer without waiting; false if Raft rejects it
      */
     public InboundPartitionDetector(
             Supplier<Set<Long>> votersLed, LongPredicate isOneWay, LongSupplier nanoTime, BooleanSupplier handOver) {
@@ -50,24 +50,24 @@ public final class InboundPartitionDetector {
         this.handOver = handOver;
     }
 
-    /** Called again and again. */
-    public void follow() {
+    /** Called periodically. */
+    public void tick() {
         long now = nanoTime.getAsLong();
         Set<Long> voters = votersLed.get();
         long silent = voters.stream().filter(isOneWay::test).count();
         if (silent <= voters.size() / 2) {
             uncalled = false;
             if (!voters.isEmpty()) {
-                patienceNanos = PATIENCE.toNanos();
+                timeoutNanos = INITIAL_TIMEOUT.toNanos();
             }
         } else if (!uncalled) {
-            // From this look, not from the one before: the process may have stood still in between.
+            // Measure from this tick, not the previous one: the process may have been paused.
             uncalled = true;
             sinceNanos = now;
-        } else if (now - sinceNanos >= patienceNanos && handOver.getAsBoolean()) {
+        } else if (now - sinceNanos >= timeoutNanos && handOver.getAsBoolean()) {
             LOG.warn("other members cannot call this leader, one of them is to lead members={}", silent);
-            // They may be unable to call anybody. Then the lead comes back, and each attempt holds up writes.
-            patienceNanos = Math.min(2 * patienceNanos, MOST_PATIENCE.toNanos());
+            // Back off: if they cannot connect to any peer, leadership returns, and each attempt stalls writes.
+            timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT.toNanos());
             sinceNanos = now;
         }
     }

@@ -15,10 +15,12 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands the lead over, when asked to and before this member stops (etcd: server.go, MoveLeader, TryTransferLeadershipOnShutdown). */
+/**
+ * Transfers leadership on request and before shutdown (etcd: server.go, MoveLeader, TryTransferLeadershipOnShutdown).
+ */
 public final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
-    private static final long LOOK_MILLIS = 10;
+    private static final long POLL_MILLIS = 10;
 
     private final RaftNode raft;
     private final PeerNetwork peers;
@@ -36,10 +38,10 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Completes when the other leads. While raft tries, for up to an election timeout, writes wait; so what has come to nothing is
-     * tried again later and later, until nobody waits any more.
+     * Completes when the target is the leader. Each attempt stalls writes for up to an election timeout, so retries
+     * back off.
      *
-     * @param abandoned whether nobody waits
+     * @param abandoned whether the caller has stopped waiting, which ends the retries
      */
     public CompletableFuture<Void> moveTo(long member, BooleanSupplier abandoned) {
         if (!raft.leadership().self()) {
@@ -53,7 +55,7 @@ public final class LeadershipTransfer {
         return move.moved;
     }
 
-    /** The lead on its way to another member. One thread at a time. */
+    /** A transfer in progress. Used by one thread at a time. */
     private final class Move implements Runnable {
         private final long member;
         private final BooleanSupplier abandoned;
@@ -81,7 +83,7 @@ public final class LeadershipTransfer {
                 pauseNanos *= 2;
                 tryAtNanos = now + pauseNanos;
             }
-            var unused = timer.schedule(this, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = timer.schedule(this, POLL_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -96,7 +98,10 @@ public final class LeadershipTransfer {
         }
     }
 
-    /** Whoever has most of the log is to lead. Answers who; empty if this member does not lead, or cannot hand over now. */
+    /**
+     * Starts a transfer to the most up-to-date voter and returns it; empty if this member is not the leader or cannot
+     * transfer now.
+     */
     public Optional<Long> beginHandOver() {
         if (!raft.leadership().self()) {
             return Optional.empty();

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the cluster agree on who its founders are, on this member's name and client URLs, and on the cluster version. Until that
- * is done a member serves nobody (etcd: server.go, publishV3). Blocks; each step may be done twice, so it is tried until it is
- * done.
+ * Proposes the initial members, this member's name and client URLs, and the cluster version. A member serves no clients
+ * until these are committed (etcd: server.go, publishV3). Blocks; each step is idempotent and retried until it
+ * succeeds.
  */
 public final class MemberAttributesPublisher {
     private static final Logger LOG = LoggerFactory.getLogger(MemberAttributesPublisher.class);
@@ -33,8 +33,8 @@ public final class MemberAttributesPublisher {
     private final BooleanSupplier closing;
 
     /**
-     * @param removed whether the others have removed this member, and will not listen to it any more
-     * @param closing whether this member is to end, or has failed
+     * @param removed whether peers reject this member as removed
+     * @param closing whether this member is stopping or has failed
      */
     public MemberAttributesPublisher(
             MemberStore members,
@@ -48,9 +48,9 @@ public final class MemberAttributesPublisher {
     }
 
     /**
-     * Publishes.
+     * Publishes the attributes.
      *
-     * @throws StartException if this member was removed, or ends before it is done
+     * @throws StartException if this member was removed, or stops first
      */
     public void publish(Member me, List<Member> founders) throws StartException, InterruptedException {
         if (members.members().isEmpty() && !founders.isEmpty()) {
@@ -94,7 +94,9 @@ public final class MemberAttributesPublisher {
         }
     }
 
-    /** Who was removed still takes part in raft until the others can do without: see {@link MemberRemovalMonitor}. */
+    /**
+     * A removed member stays in Raft until the configuration without it is committed: see {@link MemberRemovalMonitor}.
+     */
     private void awaitRemoval() throws InterruptedException {
         while (!removed.getAsBoolean() && !closing.getAsBoolean()) {
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

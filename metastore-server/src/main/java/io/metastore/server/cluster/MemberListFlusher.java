@@ -11,12 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the member list brought to disk soon after it has changed. A member that was killed applies the end of its log when there
- * is a leader again, but has to know before who has served: one of them may have lost its data, and must not come back as if it
- * were new. Its state is the maintenance thread's.
+ * Flushes the member list soon after it changes. After a crash the log is replayed only once there is a leader, but a
+ * member must know earlier which peers have served, to reject one that lost its data. Confined to the maintenance
+ * thread.
  *
- * <p>It waits while the disk is nearly full: an engine that could not finish a flush takes no more writes, which ends the
- * member.
+ * <p>Waits while the disk is nearly full, because a failed flush makes the engine reject writes, which is fatal.
  */
 public final class MemberListFlusher {
     public static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -30,10 +29,10 @@ public final class MemberListFlusher {
     private List<Member> durable;
 
     /**
-     * Takes what the store holds now for durable.
+     * Assumes that the current member list is durable.
      *
      * @param hasRoom whether the disk has room for a flush, at this moment
-     * @param flush brings to disk what is applied
+     * @param flush persists the applied state
      * @param executor may wait for the disk
      */
     public MemberListFlusher(MemberStore members, BooleanSupplier hasRoom, Runnable flush, Executor executor) {
@@ -44,11 +43,11 @@ public final class MemberListFlusher {
         this.durable = members.members();
     }
 
-    /** Looks whether the list has changed. Called again and again. */
-    public void follow() {
+    /** Flushes if the list has changed. Called periodically. */
+    public void tick() {
         List<Member> now = members.members();
         if (now.size() < 2 || now.equals(durable)) {
-            return; // who is alone is asked by nobody
+            return; // a single member has no peer to check
         }
         if (!hasRoom.getAsBoolean()) {
             return;
@@ -57,11 +56,11 @@ public final class MemberListFlusher {
             executor.execute(this::flushOnce);
             durable = now;
         } catch (RejectedExecutionException full) {
-            LOG.debug("the member list has to wait for its way to the disk", full);
+            LOG.debug("the member list flush is postponed", full);
         }
     }
 
-    /** What fails here fails again where it matters. */
+    /** A persistent failure also surfaces in operations that depend on the disk. */
     private void flushOnce() {
         try {
             flush.run();

@@ -11,15 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts off members that were removed, and stops this one if it was, when raft can do without: its configuration follows
- * the member list, and a majority of the old one has to agree on that. Of two members that is both. The only
- * one with a vote goes on until another has caught up, however long that takes. Its state is the maintenance thread's.
+ * Disconnects removed members, or stops this one, once the Raft configuration without them is committed. That needs a
+ * quorum of the old configuration, which for two members is both. A removed sole voter keeps running until another
+ * member has caught up, without a timeout. Confined to the maintenance thread.
  */
 public final class MemberRemovalMonitor {
     public static final Duration INTERVAL = Duration.ofMillis(100);
 
-    /** After so many looks, a minute, this member stops all the same: whoever needs it does not reach it. */
-    static final int PATIENCE = 600;
+    /** After this many ticks (one minute) a removed member stops anyway: peers that need it cannot reach it. */
+    static final int TIMEOUT_TICKS = 600;
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberRemovalMonitor.class);
 
@@ -31,19 +31,19 @@ public final class MemberRemovalMonitor {
     private final LongConsumer cutOff;
     private final Runnable stop;
     private final Set<Long> gone = new HashSet<>();
-    /** Since this member was removed and others have a vote. */
-    private int looks;
+    /** Ticks since removal while other voters exist. */
+    private int ticks;
 
-    /** Since it was removed and nobody else has one. */
-    private int looksAsLast;
+    /** Ticks since removal as the sole voter. */
+    private int ticksAsSoleVoter;
 
     /**
-     * @param removed all who were removed from the member list
-     * @param needed whether raft cannot do without a member yet
-     * @param lastWithVote whether others are left, and none of them has a vote yet
-     * @param keep has a member heard although it was removed
-     * @param cutOff has a member neither called nor heard any more
-     * @param stop may be run again and again
+     * @param removed the IDs removed from the member list
+     * @param needed whether Raft still needs a member
+     * @param lastWithVote whether other members remain but none is a voter yet
+     * @param keep keeps accepting a removed member's requests
+     * @param cutOff disconnects a member in both directions
+     * @param stop stops this member; may run repeatedly
      */
     public MemberRemovalMonitor(
             long self,
@@ -62,32 +62,32 @@ public final class MemberRemovalMonitor {
         this.stop = stop;
     }
 
-    /** Looks who may go now. Called again and again. */
-    public void follow() {
+    /** Releases removed members that Raft no longer needs. Called periodically. */
+    public void tick() {
         for (long id : removed.get()) {
             if (id == self) {
                 followSelf();
             } else if (!gone.contains(id)) {
-                follow(id);
+                checkPeer(id);
             }
         }
     }
 
     private void followSelf() {
         if (lastWithVote.getAsBoolean()) {
-            looks = 0; // whoever gets a vote at last has yet to agree with this member on going on alone
-            if (looksAsLast++ % PATIENCE == 0) {
-                LOG.warn("this member was removed, and goes on until another has caught up and has a vote");
+            ticks = 0; // the next voter still needs this member to commit the removal
+            if (ticksAsSoleVoter++ % TIMEOUT_TICKS == 0) {
+                LOG.warn("this member was removed but keeps running until another member has caught up and is a voter");
             }
             return;
         }
-        looks++;
-        if (looks >= PATIENCE || !needed.test(self)) {
+        ticks++;
+        if (ticks >= TIMEOUT_TICKS || !needed.test(self)) {
             stop.run();
         }
     }
 
-    private void follow(long other) {
+    private void checkPeer(long other) {
         if (needed.test(other)) {
             keep.accept(other);
         } else {

@@ -33,16 +33,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of the member list, at whatever member they are asked for; a promotion is decided by the leader, who alone knows how
- * far a learner is (etcd: server.go, AddMember and its like). Each ends when raft's configuration has followed as far as it must
- * for the change to be safe. Any thread.
+ * Changes the member list from any member. Promotions go to the leader, which alone knows a learner's progress (etcd:
+ * server.go, AddMember and related methods). A change completes once the Raft configuration has advanced far enough for
+ * it to be safe. Thread-safe.
  */
 public final class Membership {
     private static final String PROMOTE = "MemberPromote";
     /** A learner must have this much of the leader's log (etcd: server.go, readyPercentThreshold). */
     private static final double READY = 0.9;
 
-    private static final long LOOK_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     private final MemberStore members;
     private final RaftNode raft;
@@ -55,7 +55,7 @@ public final class Membership {
     private final Map<EtcdError, LongAdder> failedPromotions = new ConcurrentHashMap<>();
 
     /**
-     * What the operator says of it.
+     * Reconfiguration settings.
      *
      * @param strict whether changes that could cost the quorum are refused
      */
@@ -78,7 +78,7 @@ public final class Membership {
         peers.handle(PROMOTE, this::promoteFor);
     }
 
-    /** Throws where a member could not be reached at these. */
+    /** Throws if the URLs are not valid peer URLs. */
     public static void requirePeerUrls(List<String> urls) {
         if (!arePeerUrls(urls.stream().map(String::trim).toList())) {
             throw EtcdError.MEMBER_BAD_URLS.exception();
@@ -94,7 +94,7 @@ public final class Membership {
         }
         long id = ClusterIds.ofAddedMember(urls, settings.clock().instant().getEpochSecond());
         Member added = new Member(id, "", urls, List.of(), learner);
-        return agreed(new Command.AddMember(added, settings.maxLearners())).thenApply(done -> added);
+        return committed(new Command.AddMember(added, settings.maxLearners())).thenApply(done -> added);
     }
 
     public CompletableFuture<Void> remove(long id) {
@@ -105,29 +105,29 @@ public final class Membership {
         if (refusal != null) {
             return refused(refusal);
         }
-        return agreed(new Command.RemoveMember(id)).thenCompose(done -> until(() -> hasParted(id)));
+        return committed(new Command.RemoveMember(id)).thenCompose(done -> until(() -> hasParted(id)));
     }
 
-    /** Of its own parting a member is told by the others. It stops a moment later, in which it can answer. */
+    /** A member learns of its own removal from peers. It stops shortly afterwards, which leaves time to respond. */
     private boolean hasParted(long id) {
         return !raft.isNeeded(id) || (id == settings.self() && peers.isRemoved());
     }
 
     /**
-     * Whether none of those who would be left has caught up yet. The member could agree on its removal alone, and would
-     * take with it what only it has.
+     * Whether no remaining member has caught up. The member could then commit its removal alone, and the only copy of
+     * some data would be lost.
      */
     private boolean isLastWithVote(long id) {
         return members.members().size() > 1
                 && raft.members().voters().stream().allMatch(voter -> voter == id || members.wasRemoved(voter));
     }
 
-    /** Unlike a real etcd, which dies of URLs that are none, this refuses them. */
+    /** Rejects invalid URLs, which crash etcd. */
     public CompletableFuture<Void> update(long id, List<String> peerUrls) {
         if (members.find(id).isPresent() && !arePeerUrls(peerUrls)) {
             return refused(EtcdError.MEMBER_BAD_URLS);
         }
-        return agreed(new Command.UpdateMember(id, peerUrls));
+        return committed(new Command.UpdateMember(id, peerUrls));
     }
 
     /** Waits for a leader, as other changes do. */
@@ -190,7 +190,7 @@ public final class Membership {
         if (refusal != null) {
             return refused(refusal);
         }
-        return agreed(new Command.PromoteMember(id)).thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
+        return committed(new Command.PromoteMember(id)).thenCompose(done -> until(() -> raft.isCommittedVoter(id)));
     }
 
     private boolean isReady(long learner) {
@@ -233,26 +233,26 @@ public final class Membership {
         return known == null ? EtcdError.TIMEOUT : known;
     }
 
-    private CompletableFuture<Void> agreed(Command command) {
+    private CompletableFuture<Void> committed(Command command) {
         return submit.apply(command).thenAccept(Outcome::orThrow);
     }
 
     /**
-     * Completes when the condition holds, or with the time of a request. That is no failure: mostly this waits for what
-     * follows from a change that is agreed on.
+     * Completes when the condition holds or the request timeout elapses. A timeout is not a failure: the change is
+     * usually committed already.
      */
     private CompletableFuture<Void> until(BooleanSupplier condition) {
         CompletableFuture<Void> reached = new CompletableFuture<>();
-        look(condition, System.nanoTime() + settings.timeout().toNanos(), reached);
+        poll(condition, System.nanoTime() + settings.timeout().toNanos(), reached);
         return reached;
     }
 
-    private void look(BooleanSupplier condition, long deadlineNanos, CompletableFuture<Void> reached) {
+    private void poll(BooleanSupplier condition, long deadlineNanos, CompletableFuture<Void> reached) {
         if (condition.getAsBoolean() || System.nanoTime() - deadlineNanos >= 0) {
             reached.complete(null);
             return;
         }
-        var unused = timer.schedule(() -> look(condition, deadlineNanos, reached), LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = timer.schedule(() -> poll(condition, deadlineNanos, reached), POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static boolean arePeerUrls(List<String> urls) {

@@ -9,40 +9,38 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** On the leader: has raft's configuration follow the member list. Its state is the maintenance thread's. */
+/** On the leader: reconciles the Raft configuration with the member list. Confined to the maintenance thread. */
 public final class MembershipKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipKeeper.class);
-    /** A learner this close is brought up to date by raft itself while it becomes a voter. */
+    /** Raft closes a lag of this size itself while promoting a learner. */
     private static final long CLOSE_ENTRIES = 1000;
 
-    /** So many ticks may a change take before an empty entry is proposed to help it on. */
-    private static final int PATIENCE = 3;
+    /** Ticks after which an empty entry is proposed to unblock a pending change. */
+    private static final int TICKS_BEFORE_NO_OP = 3;
 
     private final RaftNode raft;
     private final MemberStore members;
     private final Runnable appendNothing;
     private CompletableFuture<Void> underWay = CompletableFuture.completedFuture(null);
-    private int looks;
+    private int ticks;
 
-    /**
-     * @param appendNothing has an entry agreed on that changes nothing
-     */
+    /** @param appendNothing proposes a no-op entry */
     public MembershipKeeper(RaftNode raft, MemberStore members, Runnable appendNothing) {
         this.raft = raft;
         this.members = members;
         this.appendNothing = appendNothing;
     }
 
-    /** Takes the next step, if one is due and none is under way. Called again and again. */
-    public void follow() {
+    /** Takes the next step, if one is due and none is in flight. Called periodically. */
+    public void tick() {
         Leadership leadership = raft.leadership();
         if (!leadership.ready() || members.members().isEmpty()) {
             return;
         }
         if (!underWay.isDone()) {
             // jraft notices that a new voter has caught up when the voter acknowledges an entry. If that was before
-            // jraft began to look, it would wait for the next write.
-            if (++looks % PATIENCE == 0) {
+            // jraft started waiting, it would wait for the next write.
+            if (++ticks % TICKS_BEFORE_NO_OP == 0) {
                 appendNothing.run();
             }
             return;

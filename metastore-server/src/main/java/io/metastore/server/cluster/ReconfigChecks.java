@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses changes that could cost the quorum, as this member sees the others (etcd: server.go, mayAddMember and its like;
- * membership/cluster.go, IsReadyTo...).
+ * Refuses changes that could cost the quorum, based on this member's connections (etcd: server.go, mayAddMember and
+ * related methods; membership/cluster.go, IsReadyTo...).
  */
 final class ReconfigChecks {
     private static final Duration HEALTHY_FOR = Duration.ofSeconds(5);
@@ -39,15 +39,15 @@ final class ReconfigChecks {
     @Nullable
     EtcdError refusalToRemove(long id) {
         if (members.find(id).map(Member::learner).orElse(false)) {
-            return null; // no vote is lost
+            return null; // no voter is removed
         }
-        List<Member> voters = voters(); // an id that nobody has is told so only where a voter could go
+        List<Member> voters = voters(); // an unknown ID is reported only if a voter could be removed
         List<Member> rest = voters.stream().filter(voter -> voter.id() != id).toList();
         if (rest.stream().filter(Member::hasStarted).count() < rest.size() / 2 + 1) {
             return EtcdError.MEMBER_NOT_ENOUGH_STARTED;
         }
         if (id != self && peers.connectedFor(id) == null) {
-            return null; // it has no part in the quorum as it is
+            return null; // it does not contribute to the current quorum
         }
         return connected(voters) - 1 < 1 + (voters.size() - 1) / 2 ? EtcdError.UNHEALTHY : null;
     }

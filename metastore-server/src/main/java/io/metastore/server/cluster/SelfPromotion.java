@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On a learner that is to have a vote: asks for it, by the same call and with the same checks as an operator's, until it has
- * one. Its state is the maintenance thread's.
+ * Requests this learner's promotion until it succeeds, with the same call and checks as an operator's request. Confined
+ * to the maintenance thread.
  */
 public final class SelfPromotion {
     public static final Duration INTERVAL = Duration.ofMillis(500);
@@ -33,8 +33,8 @@ public final class SelfPromotion {
         this.promote = promote;
     }
 
-    /** Asks, unless there is nothing to ask for or no answer yet. Called again and again. */
-    public void follow() {
+    /** Requests promotion unless it is unnecessary or in flight. Called periodically. */
+    public void tick() {
         if (!asked.isDone() || !members.find(self).map(Member::learner).orElse(false)) {
             return;
         }

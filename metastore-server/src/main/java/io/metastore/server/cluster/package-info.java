@@ -1,4 +1,4 @@
-/** How a member comes to belong to a cluster, and the cluster to know it. */
+/** Cluster bootstrap, discovery, membership changes and leadership transfer. */
 @NullMarked
 package io.metastore.server.cluster;
 

@@ -2,24 +2,27 @@ package io.metastore.server.peer;
 
 import io.metastore.api.peer.MembersResponse;
 
-/** What is asked of the cluster's state when members meet: who was removed, belongs to it, has served. Any thread. */
+/** The membership state that the peer handshake checks. Thread-safe. */
 public interface ClusterView {
 
     boolean wasRemoved(long member);
 
     MembersResponse members();
 
-    /** Whether a member is known to have served: then the others count on what it had, and it is told so. */
+    /**
+     * Whether a member is known to have served, so that the cluster relies on its data. Sent to it in the handshake.
+     */
     default boolean hasServed(long member) {
         return false;
     }
 
     /**
-     * Told by another member that this one has served. False where it began without data: then it must not vote.
+     * Checks a peer's report that this member has served. False if it started without data, in which case it must not
+     * vote.
      *
-     * @param teller who says so
+     * @param reporter the peer's ID
      */
-    default boolean remembersServing(long teller) {
+    default boolean remembersServing(long reporter) {
         return true;
     }
 }

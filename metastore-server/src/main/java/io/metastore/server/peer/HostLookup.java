@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Finds hosts that gRPC does not look for, because their names are none by RFC 2396, such as {@code my_host}. */
+/** Resolves host names that gRPC rejects as invalid under RFC 2396, such as {@code my_host}. */
 final class HostLookup extends NameResolver {
     private final HostPort wanted;
     private final Executor lookups;
@@ -26,7 +26,7 @@ final class HostLookup extends NameResolver {
         this.lookups = lookups;
     }
 
-    /** Makes lookups for one host, whatever they are made for. */
+    /** Creates resolvers for one host, ignoring the target URI. */
     static final class Of extends Factory {
         private final HostPort wanted;
 
@@ -57,7 +57,7 @@ final class HostLookup extends NameResolver {
         refresh();
     }
 
-    /** gRPC asks again, later and later, where a host was not found or does not answer. */
+    /** gRPC retries with backoff if a host is unresolved or unreachable. */
     @Override
     public void refresh() {
         Listener2 told = Objects.requireNonNull(listener, "not started");

@@ -8,21 +8,21 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The peer URLs of members: those in the member list or, for a member that is not in it yet, those that it has sent itself
- * or that {@code --initial-cluster} has. Any thread.
+ * The peer URLs of members: those in the member list or, for a member that is not in it yet, those that it has sent
+ * itself or that {@code --initial-cluster} has. Thread-safe.
  */
 final class PeerAddresses {
     private final Map<Long, List<URI>> heard = new ConcurrentHashMap<>();
     private volatile Map<Long, List<URI>> listed = Map.of();
 
-    /** What the cluster has agreed on. */
+    /** Sets URLs from the committed member list. */
     void set(Map<Long, List<URI>> members) {
         Map<Long, List<URI>> copy = new HashMap<>();
         members.forEach((id, urls) -> copy.put(id, List.copyOf(urls)));
         listed = copy;
     }
 
-    /** What somebody says of himself, or an operator of a cluster that is not founded yet. */
+    /** Sets provisional URLs, from the peer itself or the initial cluster flags. */
     void heard(long member, List<URI> urls) {
         heard.put(member, List.copyOf(urls));
     }
@@ -31,10 +31,10 @@ final class PeerAddresses {
         heard.remove(member);
     }
 
-    /** Empty if nobody knows. */
+    /** Empty if unknown. */
     List<URI> of(long member) {
-        List<URI> agreed = listed.get(member);
-        return agreed != null ? agreed : heard.getOrDefault(member, List.of());
+        List<URI> committed = listed.get(member);
+        return committed != null ? committed : heard.getOrDefault(member, List.of());
     }
 
     Set<Long> listed() {

@@ -6,8 +6,8 @@ import io.metastore.server.tls.PeerClientTls;
 import java.net.URI;
 
 /**
- * How members are called: with TLS where the URL says https, else in plain text. Each channel takes the certificates as they
- * are when it is made, and verifies that of the other side against the host of the URL.
+ * Opens channels to peers: TLS for https URLs, otherwise plaintext. Each channel uses the certificates current at its
+ * creation and verifies the peer's against the URL's host.
  */
 public final class PeerDialer {
     private final PeerClientTls tls;
@@ -26,7 +26,7 @@ public final class PeerDialer {
                 : builder.usePlaintext();
     }
 
-    @SuppressWarnings("deprecation") // the other way is to register a lookup for the whole program
+    @SuppressWarnings("deprecation") // the alternative is to register a JVM-wide resolver
     private static NettyChannelBuilder byLookup(HostPort address) {
         return NettyChannelBuilder.forTarget("host:///").nameResolverFactory(new HostLookup.Of(address));
     }

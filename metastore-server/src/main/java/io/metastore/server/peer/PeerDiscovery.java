@@ -14,35 +14,39 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks who belongs to a cluster, before this member belongs to it. */
+/** Fetches a cluster's member list before this member joins. */
 public final class PeerDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
     private static final int MAX_ANSWER_BYTES = 1 << 20;
-    /** Of somebody who is perhaps not there, which is no reason to wait for long. */
+    /** A short timeout for peers that may not be running. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-    /** Of somebody without whom there is no start, on a machine that may be very busy (etcd: GetClusterFromRemotePeers). */
+    /**
+     * The timeout for peers that start-up depends on, on a machine that may be very busy (etcd:
+     * GetClusterFromRemotePeers).
+     */
     private static final Duration NEEDED_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration PAUSE = Duration.ofMillis(50);
 
     private PeerDiscovery() {}
 
-    /** The first answer of a member that knows the cluster's members; empty if there is none. Blocks for some seconds. */
+    /**
+     * The first response of a member that knows the cluster's members; empty if there is none. Blocks for some seconds.
+     */
     public static Optional<MembersResponse> askAny(PeerDialer dialer, List<URI> urls) {
         return askEach(dialer, urls, answer -> true, TIMEOUT);
     }
 
     /**
-     * As {@link #askAny}, and passes over the answers that are not up to date yet: a member may lag behind the one that has
-     * told the operator of a change.
+     * Like {@link #askAny}, but skips stale responses: a peer can lag behind the one that acknowledged a change.
      *
-     * @param patience how long to go on asking while some member answers and none is up to date
-     * @return of none that is up to date, the last answer
+     * @param retryTimeout how long to retry while all responses are stale
+     * @return the first current response, otherwise the last stale one
      */
     public static Optional<MembersResponse> askUntil(
-            PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> upToDate, Duration patience)
+            PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> upToDate, Duration retryTimeout)
             throws InterruptedException {
-        long giveUp = System.nanoTime() + patience.toNanos();
+        long giveUp = System.nanoTime() + retryTimeout.toNanos();
         while (true) {
             Optional<MembersResponse> answer = askEach(dialer, urls, upToDate, NEEDED_TIMEOUT);
             if (answer.isEmpty() || upToDate.test(answer.get()) || System.nanoTime() - giveUp >= 0) {
@@ -52,7 +56,7 @@ public final class PeerDiscovery {
         }
     }
 
-    /** The first wanted answer, or the last if none is. */
+    /** The first wanted response, or the last if none is. */
     private static Optional<MembersResponse> askEach(
             PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> wanted, Duration timeout) {
         Optional<MembersResponse> last = Optional.empty();
@@ -71,7 +75,7 @@ public final class PeerDiscovery {
                     }
                 }
             } catch (StatusRuntimeException failure) {
-                LOG.debug("no answer about the cluster url={}", url, failure);
+                LOG.debug("cannot fetch the member list url={}", url, failure);
             } finally {
                 channel.shutdownNow();
             }

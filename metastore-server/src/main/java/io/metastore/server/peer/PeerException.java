@@ -5,21 +5,21 @@ import io.metastore.api.peer.PeerFailure;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Why a call to another member came to nothing. No stack trace. */
+/** A failed peer RPC. Carries no stack trace. */
 public final class PeerException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** What that proves. */
+    /** Whether the request can have taken effect. */
     public enum Kind {
-        /** It never left: nothing was done. */
+        /** No effect: the request was not sent. */
         NOT_SENT,
-        /** Nothing was done: who was called does not lead. */
+        /** No effect: the peer is not the leader. */
         NOT_LEADER,
-        /** Nothing was done: too much is on its way there. */
+        /** No effect: too many requests are in flight. */
         BUSY,
-        /** Nothing was done; the message is the name of an {@link io.metastore.api.EtcdError}. */
+        /** No effect; the message is the name of an {@link io.metastore.api.EtcdError}. */
         ETCD_ERROR,
-        /** It may have been done, or may yet be. */
+        /** The request may have taken effect, or may do so later. */
         UNKNOWN
     }
 
@@ -34,7 +34,7 @@ public final class PeerException extends Exception {
         return kind;
     }
 
-    /** The error of the catalogue that this is; null if it is none, or none that this release knows. */
+    /** The corresponding etcd error; null if there is none or this release does not know it. */
     public @Nullable EtcdError etcdError() {
         if (kind != Kind.ETCD_ERROR) {
             return null;

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who calls whom, as it stands in the metadata of each stream.
+ * The handshake metadata of a peer stream.
  *
- * @param fromUrls where the caller is reached, as it says
- * @param toHasServed whether the caller knows the other as one that has served before
+ * @param fromUrls the caller's advertised URLs
+ * @param toHasServed whether the caller knows that the recipient has served before
  */
 record PeerHeaders(long clusterId, long from, long to, List<URI> fromUrls, boolean toHasServed) {
     private static final Metadata.Key<String> CLUSTER = key("metastore-cluster-id");

@@ -27,22 +27,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one other member: two streams, made anew whenever one of them breaks. One is for the log's entries alone, on a
- * connection of its own. On a slow network heartbeats, reads and renewals would come too late behind those, and a cluster that
- * is only busy would lose its leader (etcd: rafthttp/stream.go).
+ * The outbound link to one peer: two streams, both reopened when either breaks. Log entries have their own stream and
+ * connection. Otherwise they would delay heartbeats, reads and lease renewals on a slow network, and a busy cluster
+ * would lose its leader (etcd: rafthttp/stream.go).
  *
- * <p>DOWN, then CONNECTING once {@link #tick} finds an address to try, then UP when the other has found on both streams that
- * it is who was meant; back to DOWN when one ends. Calls are made only while UP. Answers come on the outbound loop.
+ * <p>The link goes from DOWN to CONNECTING when {@link #tick} finds an address, to UP when the peer accepts both
+ * handshakes, and to DOWN when a stream closes. Requests are sent only while UP. Responses arrive on the outbound loop.
  *
- * <p>The second stream is opened when the first was accepted, so an attempt in vain costs one connection. The proxy of etcd's
- * tests passes none on any more after sixteen that have failed (etcd: pkg/proxy/server.go, errc).
+ * <p>The second stream opens after the first is accepted, so a failed attempt costs one connection. etcd's test proxy
+ * stops forwarding after sixteen failed connections (etcd: pkg/proxy/server.go, errc).
  */
 final class PeerLink implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
     private static final long FIRST_PAUSE_NANOS = 50_000_000L;
     private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
-    /** Without any answer for so long while calls come to nothing, the connection is taken for dead. */
+    /** The connection is considered dead if requests time out with no response for this long. */
     private static final long SILENCE_NANOS = 3_000_000_000L;
 
     /** For each of the two streams. */
@@ -55,14 +55,14 @@ final class PeerLink implements AutoCloseable {
         CLOSED
     }
 
-    /** What a link is told by whoever has many. */
+    /** Services that the network provides to its links. */
     interface Owner {
 
         PeerHeaders headersTo(long member);
 
         ManagedChannel channelTo(URI url);
 
-        /** The others have removed this member. */
+        /** A peer reported that this member was removed. */
         void removed();
     }
 
@@ -80,7 +80,7 @@ final class PeerLink implements AutoCloseable {
     @GuardedBy("lock")
     private State state = State.DOWN;
 
-    /** The one for entries, then, once it was accepted, that for all else; none while DOWN. */
+    /** The entry stream and, once it is accepted, the general stream; empty while DOWN. */
     @GuardedBy("lock")
     private List<Outbound> streams = List.of();
 
@@ -111,7 +111,7 @@ final class PeerLink implements AutoCloseable {
         return up;
     }
 
-    /** Since when there has been a connection without a break; empty if there is none. */
+    /** When the current connection was established; empty if there is none. */
     @Nullable
     Long upSinceNanos() {
         synchronized (lock) {
@@ -123,7 +123,7 @@ final class PeerLink implements AutoCloseable {
         long deadline = System.nanoTime() + timeoutMillis * 1_000_000;
         tick(System.nanoTime());
         synchronized (lock) {
-            // One refused attempt is answer enough: the caller may be holding up an election.
+            // Give up after one refused attempt: the caller may be delaying an election.
             while (state == State.CONNECTING || (state == State.DOWN && attempts == 0)) {
                 long left = deadline - System.nanoTime();
                 if (left <= 0) {
@@ -135,7 +135,7 @@ final class PeerLink implements AutoCloseable {
         }
     }
 
-    /** @param withEntries whether it goes on the stream for them */
+    /** @param withEntries whether to use the entry stream */
     void call(String method, byte[] body, boolean withEntries, long timeoutMillis, PeerTransport.Reply reply) {
         if (!up) {
             notSent(reply, String.format(Locale.ROOT, "no connection to member %x", member));
@@ -164,7 +164,7 @@ final class PeerLink implements AutoCloseable {
                 reply,
                 stream == null
                         ? String.format(Locale.ROOT, "no connection to member %x", member)
-                        : "too much is on its way");
+                        : "too many requests in flight");
     }
 
     private void notSent(PeerTransport.Reply reply, String why) {
@@ -172,7 +172,7 @@ final class PeerLink implements AutoCloseable {
         reply.failed(new PeerException(PeerException.Kind.NOT_SENT, why));
     }
 
-    /** Called every few ms: connects where it must, and fails what has waited too long. */
+    /** Called every few milliseconds to reconnect and to time out requests. */
     void tick(long nowNanos) {
         connectIfDue(nowNanos);
         boolean late = false;
@@ -186,19 +186,19 @@ final class PeerLink implements AutoCloseable {
                     traffic.notSent(1);
                     gaveUp.reply()
                             .failed(new TimeoutException(
-                                    String.format(Locale.ROOT, "no answer from member %x", member)));
+                                    String.format(Locale.ROOT, "no response from member %x", member)));
                 }
             }
         }
         if (late && nowNanos - answeredNanos > SILENCE_NANOS) {
-            end(null, "no answer for long");
+            end(null, "peer stopped responding");
         }
     }
 
     private void connectIfDue(long nowNanos) {
         synchronized (lock) {
             if (state == State.CONNECTING && nowNanos - sinceNanos > CONNECT_NANOS) {
-                endLocked("cannot connect in time");
+                endLocked("connect timed out");
             }
             List<URI> urls = addresses.get();
             if (state != State.DOWN || nowNanos - tryAtNanos < 0 || urls.isEmpty()) {
@@ -220,7 +220,7 @@ final class PeerLink implements AutoCloseable {
         return taken;
     }
 
-    /** A connection that is as good as dead, or not wanted any more; another is made later. */
+    /** Closes a dead or unwanted connection; the link reconnects later. */
     void reset() {
         end(null, "reset");
     }
@@ -241,12 +241,12 @@ final class PeerLink implements AutoCloseable {
             LOG.info("peer became inactive member={} reason={}", Long.toHexString(member), why);
             traffic.disconnected();
         } else if (state == State.CONNECTING) {
-            traffic.notSent(1); // callers look whether there is a connection before they try
+            traffic.notSent(1); // callers check for a connection before sending
         }
         up = false;
         state = State.DOWN;
         List<Outbound> ended = streams;
-        streams = List.of(); // first: a cancelled stream may tell its end here and now
+        streams = List.of(); // first, because a cancelled stream can report its close inline
         ended.forEach(stream -> stream.cancel(why));
         sinceNanos = System.nanoTime();
         lock.notifyAll();
@@ -279,7 +279,7 @@ final class PeerLink implements AutoCloseable {
         private final ManagedChannel channel;
         private final ClientCall<PeerCall, PeerAnswer> call;
         private final AtomicLong pendingBytes = new AtomicLong();
-        /** Of calls that were given up. On a slow network they still wait to be sent, and take memory. */
+        /** Bytes of timed-out requests. On a slow network they are still queued and hold memory. */
         private final AtomicLong overdueBytes = new AtomicLong();
 
         Outbound(URI url) {
@@ -294,7 +294,7 @@ final class PeerLink implements AutoCloseable {
         }
 
         boolean hasRoom() {
-            if (overdueBytes.get() > 0 && call.isReady()) { // all has left
+            if (overdueBytes.get() > 0 && call.isReady()) { // the send queue is empty
                 overdueBytes.set(0);
             }
             return pendingBytes.get() + overdueBytes.get() <= maxPendingBytes;
@@ -334,7 +334,7 @@ final class PeerLink implements AutoCloseable {
             traffic.received(answer.getSerializedSize());
             Pending waiting = take(answer.getId());
             if (waiting == null) {
-                return; // nobody waited so long
+                return; // the request has timed out
             }
             if (answer.hasFailure()) {
                 waiting.reply().failed(PeerException.of(answer.getFailure()));

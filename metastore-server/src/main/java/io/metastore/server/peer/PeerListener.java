@@ -39,25 +39,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The peer port: takes in the calls of other members of this cluster, on the inbound loop, and hands them on.
+ * The peer port: receives requests on the inbound loop and dispatches them.
  *
- * <p>What is not for this member of this cluster is refused before its first call is read, and so is who was removed
- * and is not needed any more. Calls that are not answered yet are bounded in bytes: a stream that has more is ended, as
- * its member starts over by itself.
+ * <p>Rejects a stream before its first request if the cluster or member ID is wrong, or the caller is removed and no
+ * longer needed. A stream whose pending requests exceed a byte limit is closed; the peer reconnects.
  */
 final class PeerListener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerListener.class);
 
-    /** What members that were removed are told (etcd: rafthttp, errMemberRemoved). */
+    /** The error sent to removed members (etcd: rafthttp, errMemberRemoved). */
     static final String REMOVED = "the member has been permanently removed from the cluster";
 
     private static final int MAX_METADATA_BYTES = 16 << 10;
     private static final int MAX_STREAMS_PER_CONNECTION = 16;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
-    /** Each client of a member may have a lease renewed, and all of them wait when the leader does. */
+    /** Every client of a follower can have a lease renewal pending while the leader stalls. */
     private static final int MAX_UNANSWERED_CALLS = 1 << 18;
 
-    /** What takes the calls. */
+    /** Handles requests. */
     interface Target {
 
         /** Must not block. */
@@ -79,9 +78,9 @@ final class PeerListener implements AutoCloseable {
     private final ClusterView cluster;
     private final Target target;
     private final Set<Inbound> streams = ConcurrentHashMap.newKeySet();
-    /** Who is heard although it was removed. */
+    /** Removed members that are still accepted. */
     private final Set<Long> kept = ConcurrentHashMap.newKeySet();
-    /** Who was removed and is told so. */
+    /** Removed members that are rejected. */
     private final Set<Long> refused = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong connections = new AtomicLong();
@@ -96,7 +95,7 @@ final class PeerListener implements AutoCloseable {
     }
 
     /**
-     * Binds.
+     * Binds the listeners.
      *
      * @throws IOException if an address cannot be bound; nothing is left open then
      */
@@ -178,8 +177,7 @@ final class PeerListener implements AutoCloseable {
         target.connected(headers);
         Inbound stream = new Inbound(caller, call, target.trafficWith(caller.member()));
         streams.add(stream);
-        // At once, without waiting for an answer: it tells the caller that it is who it says, and where it wanted to
-        // be.
+        // Send the headers before any response: they complete the handshake.
         call.sendHeaders(new Metadata());
         call.request(1);
         return stream;
@@ -187,7 +185,7 @@ final class PeerListener implements AutoCloseable {
 
     private @Nullable Status refusalOf(@Nullable PeerHeaders headers) {
         if (headers == null) {
-            return Status.INVALID_ARGUMENT.withDescription("a member must say who it is");
+            return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
         if (headers.clusterId() != clusterId) {
             return Status.FAILED_PRECONDITION.withDescription(String.format(
@@ -199,7 +197,7 @@ final class PeerListener implements AutoCloseable {
         }
         if (headers.from() == self || headers.from() == 0) {
             return Status.FAILED_PRECONDITION.withDescription(
-                    String.format(Locale.ROOT, "member %x does not call itself", self));
+                    String.format(Locale.ROOT, "member %x cannot connect to itself", self));
         }
         if (refused.contains(headers.from())) {
             return Status.PERMISSION_DENIED.withDescription(REMOVED);
@@ -218,12 +216,12 @@ final class PeerListener implements AutoCloseable {
         return streams.stream().anyMatch(stream -> stream.caller.member() == member);
     }
 
-    /** Hears a member that was removed, until it is refused. */
+    /** Keeps accepting a removed member until it is explicitly rejected. */
     void keep(long member) {
         kept.add(member);
     }
 
-    /** Ends the streams of a member that was removed, and takes no more. */
+    /** Closes a removed member's streams and rejects new ones. */
     void refuse(long member) {
         refused.add(member);
         streams.forEach(stream -> {
@@ -246,13 +244,13 @@ final class PeerListener implements AutoCloseable {
         }
     }
 
-    /** One stream: its calls come on the inbound loop, their answers from anywhere. */
+    /** One stream. Requests arrive on the inbound loop; any thread may respond. */
     private final class Inbound extends ServerCall.Listener<PeerCall> {
         private final Caller caller;
         private final PeerTraffic traffic;
         private final AtomicLong unansweredBytes = new AtomicLong();
         private final AtomicLong unanswered = new AtomicLong();
-        // gRPC wants one sender at a time.
+        // gRPC requires serialized sends.
         private final Object lock = new Object();
 
         @GuardedBy("lock")
@@ -274,12 +272,12 @@ final class PeerListener implements AutoCloseable {
             if (unansweredBytes.addAndGet(bytes) > maxUnansweredBytes
                     || unanswered.incrementAndGet() > MAX_UNANSWERED_CALLS) {
                 traffic.notReceived();
-                end(Status.RESOURCE_EXHAUSTED.withDescription("too much is not answered yet"));
+                end(Status.RESOURCE_EXHAUSTED.withDescription("too many pending requests"));
                 return;
             }
             byte[] body = message.getBody().toByteArray();
             if (message.hasBodyCrc32C() && message.getBodyCrc32C() != crc32c(body)) {
-                LOG.warn("call of a peer was damaged on its way from={} method={}", caller, message.getMethod());
+                LOG.warn("peer request was corrupted in transit from={} method={}", caller, message.getMethod());
                 traffic.notReceived();
                 end(Status.DATA_LOSS.withDescription("damaged on its way"));
                 return;
@@ -287,7 +285,7 @@ final class PeerListener implements AutoCloseable {
             try {
                 target.call(caller, message.getMethod(), body, reply(message.getId(), bytes));
             } catch (RuntimeException ours) {
-                LOG.error("call of a peer failed from={} method={}", caller, message.getMethod(), ours);
+                LOG.error("peer request failed from={} method={}", caller, message.getMethod(), ours);
                 traffic.notReceived();
                 end(Status.INTERNAL);
                 return;

@@ -16,8 +16,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The two threads for connections between members: one reads the calls of others, one their answers. With a single thread,
- * a call that blocks could hold back the very answer that it waits for.
+ * The two peer event loops: one reads requests, the other responses. With one thread, a blocking request could delay
+ * the response that it waits for.
  */
 final class PeerLoops implements AutoCloseable {
     private final boolean epoll = Epoll.isAvailable();

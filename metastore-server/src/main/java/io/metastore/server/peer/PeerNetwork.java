@@ -20,32 +20,29 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * How this member and the others of its cluster call each other: raft's calls, and those of whoever has a handler here. Any
- * thread.
- */
+/** Carries RPCs between this member and its peers, for Raft and for registered handlers. Thread-safe. */
 public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerNetwork.class);
     private static final Duration TICK = Duration.ofMillis(20);
     private static final long MAX_PENDING_BYTES = 64L << 20;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
-    /** Takes the calls of one method. */
+    /** Handles the requests of one method. */
     public interface Handler {
 
-        /** Must not block; the reply may be told later, on any thread. */
+        /** Must not block; the reply may be completed later, on any thread. */
         void handle(long from, byte[] body, Reply reply);
     }
 
     /**
-     * What a network is made of.
+     * The network settings.
      *
-     * @param advertised where the others reach this member
-     * @param listen where it listens
-     * @param tls of those listeners that serve it; null if none does
-     * @param dialer how it calls the others
-     * @param maxMessageBytes largest message taken in
-     * @param onRemoved told when another member says that this one was removed
+     * @param advertised the advertised peer URLs
+     * @param listen the URLs to listen on
+     * @param tls for TLS listeners; null if there are none
+     * @param dialer opens channels to peers
+     * @param maxMessageBytes the inbound message size limit
+     * @param onRemoved called when a peer reports that this member was removed
      */
     public record Settings(
             long clusterId,
@@ -86,7 +83,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     }
 
     /**
-     * Listens. Calls of raft are answered once it is there.
+     * Starts listening. Raft RPCs are served once the node has registered.
      *
      * @throws IOException if an address cannot be bound; nothing is left open then
      */
@@ -106,20 +103,20 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             long now = System.nanoTime();
             links.values().forEach(link -> link.tick(now));
         } catch (RuntimeException ours) {
-            LOG.error("a connection to a peer cannot be looked after", ours);
+            LOG.error("peer connection maintenance failed", ours);
         }
     }
 
-    /** Not before there is another member: one that is alone needs no timer. */
+    /** Started with the first peer: a single member needs no timer. */
     private void startTicking() {
         if (ticking.compareAndSet(false, true)) {
             var unused = settings.timer().scheduleWithFixedDelay(this::tick, 0, TICK.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    // Who is there
+    // Membership
 
-    /** The members that the cluster has agreed on, and where they are reached. */
+    /** Sets the committed members and their URLs. */
     public void setMembers(Map<Long, List<URI>> members) {
         addresses.set(members);
         members.keySet().forEach(this::link);
@@ -130,18 +127,18 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         });
     }
 
-    /** Where a member is reached that is not agreed on yet. */
+    /** Sets the URLs of a member that is not in the committed list yet. */
     public void suggest(long member, List<URI> urls) {
         addresses.heard(member, urls);
         var unused = link(member);
     }
 
-    /** A member was removed, but is listened to until it is forgotten. */
+    /** Keeps accepting a removed member until it is forgotten. */
     public void keep(long member) {
         listener.keep(member);
     }
 
-    /** A member was removed: it is not listened to any more. */
+    /** Disconnects and rejects a removed member. */
     public void forget(long member) {
         addresses.forget(member);
         PeerLink link = links.remove(member);
@@ -152,25 +149,25 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         traffic.remove(member);
     }
 
-    /** Whether another member has said that this one was removed: they can do without it. */
+    /** Whether a peer reported that this member is removed and no longer needed. */
     public boolean isRemoved() {
         return removed;
     }
 
-    /** For how long there has been a connection to a member without a break; empty if there is none. */
+    /** The age of the current connection to a peer; empty if there is none. */
     public @Nullable Duration connectedFor(long member) {
         PeerLink link = links.get(member);
         Long since = link == null ? null : link.upSinceNanos();
         return since == null ? null : Duration.ofNanos(System.nanoTime() - since);
     }
 
-    /** Whether this member has a connection to one that has none to it. */
+    /** Whether a peer has an outbound but no inbound connection. */
     public boolean isOneWay(long member) {
         PeerLink link = links.get(member);
         return link != null && link.isUp() && !listener.hasStreamOf(member);
     }
 
-    /** What goes between this member and each it knows. */
+    /** Traffic counters per peer. */
     public Map<Long, PeerTraffic> traffic() {
         return traffic;
     }
@@ -190,17 +187,17 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
     // Calls
 
-    /** Answers calls of a method from now on. */
+    /** Registers the handler of a method. */
     public void handle(String method, Handler handler) {
         handlers.put(method, handler);
     }
 
-    /** Calls once; fails with a {@link PeerException}, whose kind says what may have been done. */
+    /** Calls once; fails with a {@link PeerException}, whose kind says whether it can have taken effect. */
     public CompletableFuture<byte[]> call(long member, String method, byte[] body, Duration timeout) {
         return call(member, method, body, false, timeout);
     }
 
-    /** As {@link #call}, with an entry for the log: only others of this kind wait behind it. */
+    /** Like {@link #call}, but on the entry stream, where it delays only other entries. */
     public CompletableFuture<byte[]> callWithEntries(long member, String method, byte[] body, Duration timeout) {
         return call(member, method, body, true, timeout);
     }
@@ -229,13 +226,13 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         PeerLink link = link(member);
         if (link == null) {
             reply.failed(new PeerException(
-                    PeerException.Kind.NOT_SENT, String.format(Locale.ROOT, "no way to member %x", member)));
+                    PeerException.Kind.NOT_SENT, String.format(Locale.ROOT, "no route to member %x", member)));
             return;
         }
         link.call(method, body, withEntries, timeoutMillis, reply);
     }
 
-    // raft's side
+    // Raft transport
 
     @Override
     public boolean hasOwnThreads() {
@@ -287,7 +284,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
         @Override
         public void close() {
-            // The network is closed by who has made it.
+            // The owner closes the network.
         }
     }
 

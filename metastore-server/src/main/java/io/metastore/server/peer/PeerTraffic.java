@@ -2,7 +2,7 @@ package io.metastore.server.peer;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What went between this member and one other, since this one started. Thread-safe. */
+/** Traffic counters for one peer since start-up. Thread-safe. */
 public final class PeerTraffic {
     private final LongAdder sentBytes = new LongAdder();
     private final LongAdder receivedBytes = new LongAdder();
@@ -38,7 +38,7 @@ public final class PeerTraffic {
         disconnects.increment();
     }
 
-    /** Of calls to the other, and of answers to it. */
+    /** Bytes of requests and responses sent to the peer. */
     public long sentBytes() {
         return sentBytes.sum();
     }
@@ -47,12 +47,12 @@ public final class PeerTraffic {
         return receivedBytes.sum();
     }
 
-    /** Calls that were not sent, or not answered in time or before the connection broke; connections that did not come about. */
+    /** Requests that were not sent or got no response, and failed connection attempts. */
     public long sendFailures() {
         return sendFailures.sum();
     }
 
-    /** Streams of the other that were ended for what came on them. */
+    /** Inbound streams closed because of what the peer sent. */
     public long receiveFailures() {
         return receiveFailures.sum();
     }
@@ -62,7 +62,7 @@ public final class PeerTraffic {
         return active;
     }
 
-    /** Whether they ever could. */
+    /** Whether the peer was ever connected. */
     public boolean wasActive() {
         return wasActive;
     }

@@ -3,17 +3,17 @@ package io.metastore.server.peer;
 import java.time.Duration;
 
 /**
- * Measures the round-trip time to other members with empty calls, as often as etcd does (rafthttp/probing_status.go). They
- * take the way of all other calls and are answered on the loop that reads them.
+ * Measures the round-trip time to other members with empty calls, as often as etcd does (rafthttp/probing_status.go).
+ * They use the general stream and are answered on the loop that reads them.
  */
 public final class RoundTrips {
-    /** How often to {@link #measure}; the clock is the caller's. */
+    /** How often to {@link #measure}; the caller schedules it. */
     public static final Duration EVERY = Duration.ofSeconds(5);
 
     private static final String METHOD = "RoundTrip";
     private static final byte[] NOTHING = {};
 
-    /** Told of each that was answered; on the loop of the connection. */
+    /** Receives each measurement on the connection's event loop. */
     public interface Observer {
         void took(long member, long nanos);
     }
@@ -27,7 +27,7 @@ public final class RoundTrips {
         peers.handle(METHOD, (from, body, reply) -> reply.answered(NOTHING));
     }
 
-    /** Asks all that are connected; does not wait. */
+    /** Probes all connected peers without waiting. */
     public void measure() {
         peers.traffic().forEach((member, traffic) -> {
             if (traffic.isActive()) {

@@ -1,4 +1,4 @@
-/** The way between members: gRPC on the peer port. */
+/** The peer transport: gRPC on the peer port. */
 @NullMarked
 package io.metastore.server.peer;
 

@@ -25,9 +25,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns agreed entries into state and tells who waits. Runs on raft's one apply thread.
+ * Applies committed entries to the store and notifies waiting clients. Runs on Raft's one apply thread.
  *
- * <p>All entries of a call become one engine write; when it is done, each event loop gets its answers as one task.
+ * <p>All entries of a call become one engine write; when it is done, each event loop gets its responses as one task.
  */
 public final class Applier implements ReplicatedStateMachine {
     private static final Outcome NO_SPACE = new Outcome.Rejected(EtcdError.NO_SPACE);
@@ -45,19 +45,19 @@ public final class Applier implements ReplicatedStateMachine {
 
     // Apply thread: when the last command of the open batch was done.
     private long clock;
-    // Apply thread: of the open batch.
+    // Apply thread: response bytes of the open batch.
     private long answerBytes;
 
-    /** When the call that the apply thread is at began; 0 while it waits. */
+    /** Start time of the current apply call; 0 while idle. */
     private volatile long workingSince;
 
     private volatile boolean loading;
 
     /**
-     * @param quota what this member allows: asked for the commands that it took itself, whose clients are told
-     * @param slow told how long it took
-     * @param metrics told how long each command took, and each write of a batch to the engine
-     * @param maxAnswerBytes heap for the answers of a batch, which wait for its end
+     * @param quota the local quota, checked for commands from this member's clients
+     * @param slow records how long it took
+     * @param metrics records how long each command took, and each write of a batch to the engine
+     * @param maxAnswerBytes heap for the responses of a batch, which wait for its end
      */
     public Applier(
             StateMachine state,
@@ -123,7 +123,7 @@ public final class Applier implements ReplicatedStateMachine {
             }
             since = slow.executed(since, commands);
             if (entry.index() < last.index() && state.isBatchLarge()) {
-                // Entries that a member has memory for one by one need not fit together.
+                // Entries that each fit in memory may not fit together.
                 commit(entry);
                 since = slow.now();
                 clock = System.nanoTime();
@@ -131,7 +131,7 @@ public final class Applier implements ReplicatedStateMachine {
         }
         commit(last);
         slow.written(since, batch.size());
-        // Answers leave after the events of the batch. Otherwise a client that writes again at once could get both
+        // Responses are sent after the events of the batch. Otherwise a client that writes again at once could get both
         // changes in one watch response, where etcd sends one for each revision.
         answers.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
         if (forwarded != null) {
@@ -140,7 +140,10 @@ public final class Applier implements ReplicatedStateMachine {
         workingSince = 0;
     }
 
-    /** Whether the apply thread has been busy with the same entries for that long: a large request, as a rule. Any thread. */
+    /**
+     * Whether the apply thread has been busy with the same entries for that long: a large request, as a rule.
+     * Thread-safe.
+     */
     public boolean hasWorkedFor(Duration time) {
         long since = workingSince;
         return since != 0 && System.nanoTime() - since >= time.toNanos();
@@ -179,7 +182,7 @@ public final class Applier implements ReplicatedStateMachine {
         return outcomes;
     }
 
-    /** Also many answers that fit, each by itself, need not fit together. */
+    /** Responses that each fit in memory may not fit together. */
     private Outcome withinBounds(Outcome outcome) {
         if (!(outcome instanceof Outcome.Applied applied)) {
             return outcome;

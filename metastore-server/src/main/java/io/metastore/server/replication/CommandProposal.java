@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
 /**
- * The commands of one tick in one raft entry, with the listener that waits for each.
+ * The commands of one tick in one Raft entry, with the listener that waits for each.
  *
- * <p>Settled once: by the apply thread with outcomes, by raft with a failure, or by a timeout.
+ * <p>Settled once: by the apply thread with outcomes, by Raft with a failure, or by a timeout.
  */
 final class CommandProposal implements Proposal {
     private final ByteBuffer data;
@@ -29,9 +29,9 @@ final class CommandProposal implements Proposal {
     private final AtomicBoolean settled = new AtomicBoolean();
 
     /**
-     * @param onFailure told by raft when it cannot say that the proposal was applied
+     * @param onFailure called when Raft cannot confirm that the proposal was applied
      * @param startNanos when the first of the commands came
-     * @param failures of requests, counted here
+     * @param failures counts failed requests
      */
     CommandProposal(
             ByteBuffer data,
@@ -94,7 +94,7 @@ final class CommandProposal implements Proposal {
         onFailure.accept(this, why);
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     void failOnOrigin(Throwable why) {
         if (!origin.tell(() -> fail(why))) {
             settled.set(true);

@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Commands without clients here, proposed because this member leads: another took them and answers its clients itself,
- * or they are this one's own as the leader of a term.
+ * A leader's proposal without a local client: either forwarded by a follower, which responds to its clients itself, or
+ * made by the leader for its own term.
  */
 final class ForwardedProposal implements Proposal {
     private static final byte[] APPLIED = {};
@@ -20,7 +20,7 @@ final class ForwardedProposal implements Proposal {
     private final long term;
     private final PeerTransport.Reply reply;
 
-    /** @param term the only one in which they may be proposed, or {@link #ANY_TERM} for those of another member */
+    /** @param term the only term in which it may be appended, or {@link #ANY_TERM} if forwarded */
     ForwardedProposal(ByteBuffer data, List<Command> commands, long term, PeerTransport.Reply reply) {
         this.data = data;
         this.commands = commands;

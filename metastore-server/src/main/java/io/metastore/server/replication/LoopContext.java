@@ -7,10 +7,10 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a call lives: the event loop of its connection, on which its request is read and its answer is written.
+ * The event loop of a call's connection, on which its request is read and its response is written.
  *
- * <p>Handlers run directly on that loop, so {@link #current()} inside a handler names it. Calls that come from any other
- * thread (the in-process channel) share one context whose work runs on the executor it was made with.
+ * <p>Handlers run directly on that loop, so {@link #current()} inside a handler returns it. Calls that come from any
+ * other thread (the in-process channel) share one context whose work runs on the executor it was made with.
  */
 public final class LoopContext implements Executor {
     private static final ThreadLocal<@Nullable LoopContext> CURRENT = new ThreadLocal<>();
@@ -43,8 +43,8 @@ public final class LoopContext implements Executor {
     }
 
     /**
-     * What runs a task at the end of the calling event loop's turn: behind all that it has to do meanwhile, as sending answers. Null
-     * where there is no {@link #current} context.
+     * An executor that runs tasks at the end of the current event loop iteration, after other work such as sending
+     * responses. Null without a {@link #current} context.
      */
     public static @Nullable Executor endOfTurn() {
         LoopContext current = CURRENT.get();
@@ -58,8 +58,8 @@ public final class LoopContext implements Executor {
     }
 
     /**
-     * As {@link #execute}, for what is to be told to a client: false where the loop has ended, as at a stop. Its connections have
-     * too, so nobody is left to be told.
+     * Like {@link #execute}, for client notifications. Returns false if the loop has shut down, which also closed its
+     * connections.
      */
     boolean tell(Runnable task) {
         try {

@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposals of this member that wait for agreement, by sequence number. When this member applies an entry it finds here who
- * waits for it, whichever leader proposed it. Any thread.
+ * This member's pending proposals by sequence number. Apply finds an entry's waiting clients here, whichever leader
+ * appended it. Thread-safe.
  */
 public final class OwnProposals {
-    /** As many as raft takes at a time. A member that is behind has its proposals for longer than the leader does. */
+    /** Matches Raft's in-flight limit. A lagging follower holds its proposals longer than the leader does. */
     private static final long MAX_BYTES = 64L << 20;
 
     private final long memberId;
@@ -22,7 +22,7 @@ public final class OwnProposals {
         this.memberId = memberId;
     }
 
-    /** Whether another one may wait; one that is alone always may. */
+    /** Whether there is capacity for another proposal; a single one always fits. */
     boolean hasRoomFor(CommandProposal proposal) {
         long held = bytes.get();
         return held == 0 || held + sizeOf(proposal) <= MAX_BYTES;
@@ -45,7 +45,7 @@ public final class OwnProposals {
     }
 
     /**
-     * Removes and returns the proposal behind an entry; null if another member made the entry, or nobody waits for it.
+     * Removes and returns the proposal of an entry; null if another member made the entry, or no caller waits for it.
      */
     @Nullable
     CommandProposal take(@Nullable EntryOrigin origin) {

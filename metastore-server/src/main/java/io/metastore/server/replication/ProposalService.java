@@ -12,8 +12,7 @@ import io.metastore.storage.state.UnreadableEntryException;
 import java.nio.ByteBuffer;
 
 /**
- * The leader's side of commands that other members took. An entry is read before it is proposed: one that cannot be read would
- * stop every member.
+ * Handles forwarded proposals on the leader. Parses each entry first, because a malformed one would stop every member.
  */
 public final class ProposalService implements PeerNetwork.Handler {
     static final String METHOD = "Propose";
@@ -36,15 +35,15 @@ public final class ProposalService implements PeerNetwork.Handler {
     }
 
     /**
-     * For the time until there is one. A member that led before its restart is still sent entries; told that nothing was done, their
-     * members send them to the next leader, and do not wait out their time.
+     * Rejects proposals until the service starts. Followers still forward to a restarted leader; a rejection lets them
+     * retry on the next leader instead of timing out.
      */
     public static void refuseMeanwhile(PeerNetwork peers) {
         peers.handle(METHOD, (from, body, reply) -> refuse(reply));
     }
 
     private static void refuse(PeerTransport.Reply reply) {
-        reply.failed(new PeerException(PeerException.Kind.NOT_LEADER, "this member does not lead"));
+        reply.failed(new PeerException(PeerException.Kind.NOT_LEADER, "this member is not the leader"));
     }
 
     @Override

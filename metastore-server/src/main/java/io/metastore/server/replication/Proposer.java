@@ -27,21 +27,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proposes commands to raft, each at most once. If another member leads, it is sent the entry and proposes it; this member
- * learns the outcome when it applies the entry itself. Commands that are known not to have been proposed, because there was
- * no leader or the member that was asked no longer led, wait for a leader.
+ * Proposes commands to Raft, each at most once. A follower forwards the entry to the leader and learns the outcome when
+ * it applies the entry itself. Commands that are known not to have been proposed, because there was no leader or the
+ * recipient had stepped down, wait for a leader.
  *
- * <p>Everything that an event loop submits during one wake-up (a tick) goes into one raft entry, proposed by a task at the
- * end of the tick: no extra thread and no timer, so no added latency under little load. A tick belongs to its loop's
- * thread. Callers without an event loop propose at once.
+ * <p>Everything that an event loop submits during one wake-up (a tick) goes into one Raft entry, proposed by a task at
+ * the end of the tick: no extra thread and no timer, so no added latency under little load. A tick belongs to its
+ * loop's thread. Callers without an event loop propose at once.
  */
 public final class Proposer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
 
-    /** Bounds one raft entry; a tick with more makes several. */
+    /** Bounds one Raft entry; a tick with more makes several. */
     private static final int MAX_ENTRY_BYTES = 512 << 10;
     /**
-     * Bounds one raft entry too: the first commands of a long tick are written to disk while later ones are still being
+     * Bounds one Raft entry too: the first commands of a long tick are written to disk while later ones are still being
      * read.
      */
     private static final int MAX_ENTRY_COMMANDS = 64;
@@ -109,14 +109,16 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
-    /** As {@link #submit(Command, OutcomeListener)}, in an entry without others: all of an entry is applied at once. */
+    /**
+     * Like {@link #submit(Command, OutcomeListener)}, in an entry of its own, because an entry is applied as a whole.
+     */
     public void submitAlone(Command command, OutcomeListener listener) {
         proposeTick();
         submit(command, listener);
         proposeTick();
     }
 
-    /** What the calling event loop has taken in so far becomes an entry now. */
+    /** Proposes the calling event loop's pending commands now. */
     private void proposeTick() {
         LoopContext context = LoopContext.current();
         Tick tick = context == null ? null : ticks.get(context);
@@ -129,7 +131,7 @@ public final class Proposer implements AutoCloseable {
         return raft.isBehind(MAX_GAP_ENTRIES);
     }
 
-    /** Whether the command would be refused for its size, whatever else speaks against it. */
+    /** Whether the command exceeds the size limit. */
     public boolean isTooLarge(Command command) {
         return CommandCodec.sizeOf(command) > maxRequestBytes;
     }
@@ -152,8 +154,8 @@ public final class Proposer implements AutoCloseable {
     }
 
     /**
-     * Has this member propose a command as the leader of a term, or nobody. Completes when it is applied here; that it
-     * fails need not mean that it never will be.
+     * Proposes a command only if this member is the leader of the given term. Completes when it is applied locally;
+     * after a failure it may still be applied.
      */
     public CompletableFuture<Void> submitAsLeader(Command command, long term) {
         List<Command> commands = List.of(command);
@@ -178,7 +180,7 @@ public final class Proposer implements AutoCloseable {
         propose(List.of(), List.of(), shared, System.nanoTime());
     }
 
-    /** Fails what has waited too long; called from time to time. What is failed may still take effect. */
+    /** Times out pending proposals, which may still take effect. Called periodically. */
     public void expire(long nowNanos) {
         for (CommandProposal oldest = pending.peek(); oldest != null; oldest = pending.peek()) {
             if (!oldest.isSettled()) {
@@ -192,7 +194,7 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
-    /** Requests that wait for their entry; costs a walk over the entries under way. */
+    /** Requests that wait for their entry; costs a walk over the entries in flight. */
     public long pendingCommands() {
         return pending.stream()
                 .filter(proposal -> !proposal.isSettled())
@@ -205,7 +207,7 @@ public final class Proposer implements AutoCloseable {
         return failures.sum();
     }
 
-    /** Proposes what waits for a leader; called when there is one, and from time to time. */
+    /** Retries proposals that wait for a leader. Called after an election and periodically. */
     public void retryParked() {
         if (parked.isEmpty()) {
             return;
@@ -220,14 +222,14 @@ public final class Proposer implements AutoCloseable {
                 return;
             }
             if (next.isSettled()) {
-                own.remove(next); // raft may have refused it after its time
+                own.remove(next); // Raft may have rejected it after its timeout
             } else {
                 route(next);
             }
         }
     }
 
-    /** What nobody waits for any more takes no room from others, however long there is no leader. */
+    /** Drops expired proposals, so that they hold no capacity while there is no leader. */
     private void forgetParked() {
         for (CommandProposal oldest = parked.peek(); oldest != null && oldest.isSettled(); oldest = parked.peek()) {
             own.remove(oldest);
@@ -235,7 +237,7 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
-    /** Fails everything that waits, as this member applies nothing any more. It may still take effect. */
+    /** Fails all pending proposals because this member has stopped applying. They may still take effect. */
     @Override
     public void close() {
         closed = true;
@@ -295,11 +297,11 @@ public final class Proposer implements AutoCloseable {
             case NOT_SENT, NOT_LEADER -> parked.add(proposal);
             case BUSY -> refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
             case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(why.etcdError(), EtcdError.TIMEOUT));
-            case UNKNOWN -> LOG.debug("a forwarded proposal is left to its fate", why);
+            case UNKNOWN -> LOG.debug("the outcome of a forwarded proposal is unknown", why);
         }
     }
 
-    /** Told by raft, on any thread. */
+    /** Called by Raft, on any thread. */
     private void notApplied(CommandProposal proposal, RaftException why) {
         if (why instanceof RaftException.Refused refused) {
             switch (refused.reason()) {
@@ -332,7 +334,7 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
-    /** What one event loop has taken in since it last proposed. Confined to that loop's thread. */
+    /** The commands that one event loop has submitted since it last proposed. Confined to that loop's thread. */
     private final class Tick implements Runnable {
         private final LoopContext context;
         private List<Command> commands = new ArrayList<>();
@@ -345,7 +347,7 @@ public final class Proposer implements AutoCloseable {
         }
 
         void add(Command command, int size, OutcomeListener listener) {
-            // Asked once per entry, because raft may take a lock to answer.
+            // Checked once per entry, because it can take the node lock.
             if (commands.isEmpty() && isBehind()) {
                 listener.failed(EtcdError.TOO_MANY_REQUESTS.exception());
                 return;

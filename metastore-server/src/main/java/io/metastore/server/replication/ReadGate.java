@@ -3,7 +3,7 @@ package io.metastore.server.replication;
 import io.metastore.raft.ReadBarrier;
 import java.util.function.Consumer;
 
-/** Lets a linearizable read through once what it must see is applied; on the calling thread where nothing must be waited for. */
+/** Delays a linearizable read until the read index is applied. Runs it inline if no wait is needed. */
 public final class ReadGate {
     private final ReadBarrier barrier;
 
@@ -11,7 +11,7 @@ public final class ReadGate {
         this.barrier = barrier;
     }
 
-    /** Whether a read that comes now may go on without {@link #linearizable}: this member is a sole voter that leads. */
+    /** Whether a read can skip {@link #linearizable} because this member is the leader and sole voter. */
     public boolean isOpen() {
         return barrier.isOpen();
     }

@@ -5,7 +5,7 @@ import io.metastore.server.peer.PeerNetwork;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 
-/** The state of a member, and how changes of it are agreed on. */
+/** A member's state and the components that replicate it. */
 public record Replica(
         long memberId,
         StateMachine state,

@@ -7,8 +7,8 @@ import io.metastore.server.peer.PeerNetwork;
 import java.time.Duration;
 
 /**
- * Which of etcd's three texts a request gets that was not answered in time (etcd: v3_server.go, parseProposeCtxErr). All three
- * leave open whether it takes effect.
+ * Selects one of etcd's three timeout errors for a request (etcd: v3_server.go, parseProposeCtxErr). All three leave
+ * open whether it takes effect.
  */
 public final class TimeoutCause {
     private final RaftNode raft;

@@ -1,4 +1,4 @@
-/** The way of a command into the log and out of it: the one place where raft and the state meet. */
+/** Connects Raft to the store: proposes commands, applies committed entries and gates linearizable reads. */
 @NullMarked
 package io.metastore.server.replication;
 

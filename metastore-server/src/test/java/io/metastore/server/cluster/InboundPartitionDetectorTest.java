@@ -25,7 +25,7 @@ class InboundPartitionDetectorTest {
     private void pass(long seconds) {
         for (long i = Duration.ofSeconds(seconds).dividedBy(InboundPartitionDetector.INTERVAL); i > 0; i--) {
             now = now.plus(InboundPartitionDetector.INTERVAL);
-            leader.follow();
+            leader.tick();
         }
     }
 

@@ -37,16 +37,16 @@ class MemberListFlusherTest {
     @Test
     void eachChangeOfTheListIsBroughtToDisk() {
         put(1, "a");
-        durable.follow();
+        durable.tick();
         assertThat(flushes).as("of one that is alone").hasValue(0);
 
         put(2, "");
-        durable.follow();
-        durable.follow();
+        durable.tick();
+        durable.tick();
         assertThat(flushes).hasValue(1);
 
         put(2, "b");
-        durable.follow();
+        durable.tick();
         assertThat(flushes).hasValue(2);
     }
 
@@ -55,9 +55,9 @@ class MemberListFlusherTest {
         put(1, "a");
         put(2, "b");
         busy.set(true);
-        durable.follow();
+        durable.tick();
         busy.set(false);
-        durable.follow();
+        durable.tick();
         assertThat(flushes).hasValue(1);
     }
 
@@ -66,11 +66,11 @@ class MemberListFlusherTest {
         put(1, "a");
         put(2, "b");
         room.set(false);
-        durable.follow();
+        durable.tick();
         assertThat(flushes).as("without room").hasValue(0);
 
         room.set(true);
-        durable.follow();
+        durable.tick();
         assertThat(flushes).as("with room again").hasValue(1);
     }
 }

@@ -19,30 +19,30 @@ class MemberRemovalMonitorTest {
     private final List<Long> cutOff = new ArrayList<>();
     private final AtomicBoolean lastWithVote = new AtomicBoolean();
     private final AtomicBoolean stopped = new AtomicBoolean();
-    private final MemberRemovalMonitor parting = new MemberRemovalMonitor(
+    private final MemberRemovalMonitor monitor = new MemberRemovalMonitor(
             SELF, () -> removed, needed::contains, lastWithVote::get, kept::add, cutOff::add, () -> stopped.set(true));
 
     @Test
     void whoWasRemovedIsCutOffWhenRaftCanDoWithout() {
         removed.add(2L);
-        parting.follow();
+        monitor.tick();
         assertThat(kept).containsExactly(2L);
         assertThat(cutOff).isEmpty();
 
         needed.remove(2L);
-        parting.follow();
-        parting.follow();
+        monitor.tick();
+        monitor.tick();
         assertThat(cutOff).containsExactly(2L);
     }
 
     @Test
     void aMemberThatWasRemovedGoesOnUntilRaftCanDoWithout() {
         removed.add(SELF);
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isFalse();
 
         needed.remove(SELF);
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isTrue();
     }
 
@@ -52,11 +52,11 @@ class MemberRemovalMonitorTest {
         removed.add(SELF);
         needed.remove(SELF);
         lastWithVote.set(true);
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isFalse();
 
         lastWithVote.set(false);
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isTrue();
     }
 
@@ -65,29 +65,29 @@ class MemberRemovalMonitorTest {
     void theOnlyMemberWithAVoteGoesOnHoweverLongItTakes() {
         removed.add(SELF);
         lastWithVote.set(true);
-        for (int look = 0; look <= MemberRemovalMonitor.PATIENCE; look++) {
-            parting.follow();
+        for (int look = 0; look <= MemberRemovalMonitor.TIMEOUT_TICKS; look++) {
+            monitor.tick();
         }
         assertThat(stopped).isFalse();
 
         lastWithVote.set(false);
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isFalse();
 
         needed.remove(SELF);
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isTrue();
     }
 
     @Test
     void aMemberThatWasRemovedDoesNotGoOnForEver() {
         removed.add(SELF);
-        for (int look = 1; look < MemberRemovalMonitor.PATIENCE; look++) {
-            parting.follow();
+        for (int look = 1; look < MemberRemovalMonitor.TIMEOUT_TICKS; look++) {
+            monitor.tick();
         }
         assertThat(stopped).isFalse();
 
-        parting.follow();
+        monitor.tick();
         assertThat(stopped).isTrue();
     }
 }

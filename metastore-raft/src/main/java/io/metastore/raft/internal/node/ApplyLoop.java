@@ -24,29 +24,29 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands agreed entries to the state machine. Runs on jraft's one apply thread, the only writer of replicated state.
+ * Passes committed entries to the state machine. Runs on jraft's apply thread, the only writer of replicated state.
  *
- * <p>Others may have agreed on an entry before this member's own log has it. It is applied when the log has it, else a
- * crash could leave a state that is ahead of its log.
+ * <p>A quorum can commit an entry before it is durable locally. Apply waits for the local log, because a crash could
+ * otherwise leave the state ahead of the log.
  *
- * <p>What the state holds already is skipped, should it be offered ({@code AppliedStateSnapshotReader}). Whatever the state machine throws
- * stops the member: it would differ from the others from here on.
+ * <p>Entries that are already applied are skipped ({@code AppliedStateSnapshotReader}). Any exception from the state
+ * machine is fatal, because the member would diverge.
  */
 public final class ApplyLoop extends StateMachineAdapter {
 
     /**
-     * Bounds one write of the state, and with it how long the first of many waits for its answer: the answers of one batch
-     * leave while the next is applied.
+     * Bounds one state machine write, and so the latency of its first entry: one batch's responses are sent while the
+     * next is applied.
      */
     private static final int MAX_BATCH_ENTRIES = 1024;
 
     private static final int MAX_BATCH_BYTES = 32 << 10;
 
-    /** Told what happened, on the apply thread. */
+    /** Receives events on the apply thread. */
     public interface Listener {
 
         /**
-         * Entries are agreed on and will be applied next.
+         * Entries are committed and will be applied next.
          *
          * @param index of the last of them
          * @param awaited whether another member waits for one of them
@@ -68,7 +68,7 @@ public final class ApplyLoop extends StateMachineAdapter {
     private long applied;
     private long term;
 
-    /** Of the batch at hand. */
+    /** Size of the current batch. */
     private long batchBytes;
 
     public ApplyLoop(
@@ -113,7 +113,7 @@ public final class ApplyLoop extends StateMachineAdapter {
                 if (!batch.isEmpty()) {
                     listener.committed(applied, isAwaited(batch));
                 }
-                if (lastTerm > 0) { // else the state holds all of it already
+                if (lastTerm > 0) { // otherwise all of them are already applied
                     log.awaitDurable(applied, lastTerm);
                 }
                 if (!batch.isEmpty()) {
@@ -140,7 +140,7 @@ public final class ApplyLoop extends StateMachineAdapter {
         return false;
     }
 
-    /** Null if the state holds the entry already. */
+    /** Null if the entry is already applied. */
     private @Nullable CommittedEntry next(Iterator entries) {
         long index = entries.getIndex();
         CommittedEntry entry = null;
@@ -162,7 +162,7 @@ public final class ApplyLoop extends StateMachineAdapter {
                 proposal.failed(unknown);
             }
         }
-        // Else jraft would offer the same entries again.
+        // Otherwise jraft would offer the same entries again.
         entries.setErrorAndRollback(taken, new Status(RaftError.ESTATEMACHINE, "apply failed: %s", failure));
     }
 
@@ -177,7 +177,7 @@ public final class ApplyLoop extends StateMachineAdapter {
     public boolean onSnapshotLoad(SnapshotReader reader) {
         boolean loaded = snapshots.load(reader);
         if (loaded) {
-            // Told also where a start finds the state as it was left: nobody offers what is in it.
+            // Also reported when start-up keeps the existing state, whose entries are not replayed.
             applied = Math.max(applied, machine.appliedIndex());
             listener.applied(applied, 0, 0);
         }
@@ -186,7 +186,7 @@ public final class ApplyLoop extends StateMachineAdapter {
 
     // ---- leadership
 
-    /** Called when an entry of the new term, the configuration, was applied: the order of the log makes it so. */
+    /** Called after the first entry of the new term, a configuration, is applied, and so after all earlier entries. */
     @Override
     public void onLeaderStart(long newTerm) {
         term = newTerm;

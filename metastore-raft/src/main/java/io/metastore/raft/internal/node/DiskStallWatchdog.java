@@ -10,52 +10,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has another member lead when this one's disk does not answer. Heartbeats do not need the disk, so the others would
- * follow a leader that applies nothing any more: no lease would end, and once enough waits for the disk nothing new be
- * taken in.
+ * Transfers leadership when the leader's disk stalls. Heartbeats do not need the disk, so followers would keep a leader
+ * that applies nothing: no lease would expire, and new proposals would eventually be rejected.
  */
 public final class DiskStallWatchdog implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(DiskStallWatchdog.class);
 
     private final NodeImpl node;
-    private final NodeStatus standing;
+    private final NodeStatus nodeStatus;
     private final SegmentedLog segments;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final Runnable handOver;
     private final Executor executor;
     private final AtomicBoolean handingOver = new AtomicBoolean();
 
     /**
-     * @param patienceNanos for how long a write of the log may take
-     * @param handOver has another member lead
-     * @param executor may wait for raft's lock, and must not need the disk
+     * @param timeoutNanos how long a log write may take
+     * @param handOver transfers leadership
+     * @param executor may block on the node lock, and must not need the disk
      */
     public DiskStallWatchdog(
             NodeImpl node,
-            NodeStatus standing,
+            NodeStatus nodeStatus,
             SegmentedLog segments,
-            long patienceNanos,
+            long timeoutNanos,
             Runnable handOver,
             Executor executor) {
         this.node = node;
-        this.standing = standing;
+        this.nodeStatus = nodeStatus;
         this.segments = segments;
-        this.patienceNanos = patienceNanos;
+        this.timeoutNanos = timeoutNanos;
         this.handOver = handOver;
         this.executor = executor;
     }
 
-    /** Called again and again. The timer thread. */
+    /** Called periodically on the timer thread. */
     @Override
     public void run() {
         long nanos = segments.writingNanos();
-        // Asked of raft: the apply thread, which tells of a lost lead, waits for the disk itself.
-        boolean leadsOthers = node.isLeader(false) && !standing.isSoleVoter();
-        if (nanos > patienceNanos && leadsOthers && handingOver.compareAndSet(false, true)) {
-            log.warn(
-                    "the disk does not answer the raft log, another member is to lead ms={}",
-                    TimeUnit.NANOSECONDS.toMillis(nanos));
+        // Query jraft directly: the apply thread, which reports a step-down, is also blocked on the disk.
+        boolean leadsOthers = node.isLeader(false) && !nodeStatus.isSoleVoter();
+        if (nanos > timeoutNanos && leadsOthers && handingOver.compareAndSet(false, true)) {
+            log.warn("raft log write has stalled, transferring leadership ms={}", TimeUnit.NANOSECONDS.toMillis(nanos));
             executor.execute(this::handOverOnce);
         }
     }

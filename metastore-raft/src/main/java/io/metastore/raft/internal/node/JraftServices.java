@@ -15,7 +15,7 @@ import io.metastore.raft.internal.snapshot.SnapshotFetch;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
 import org.jspecify.annotations.Nullable;
 
-/** Gives jraft our log, our vote and our way to fetch a snapshot in place of its own. */
+/** Replaces jraft's log storage, vote storage and snapshot copier with ours. */
 public final class JraftServices extends DefaultJRaftServiceFactory {
 
     private final LogStorage log;
@@ -42,7 +42,7 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
     public SnapshotStorage createSnapshotStorage(NodeOptions options) {
         RaftOptions raft = options.getRaftOptions();
         return new LocalSnapshotStorage(options.getSnapshotUri(), options.getSnapshotTempUri(), raft) {
-            /** First the member itself loads what is opened, and later others do. */
+            /** The first reader loads the local state; later readers serve followers. */
             private boolean started;
 
             @Override

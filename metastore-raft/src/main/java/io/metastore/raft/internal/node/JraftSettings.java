@@ -16,7 +16,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The options of jraft that we do not leave at their defaults, most of which are wrong for a store of record. */
+/** Overrides jraft's defaults, most of which do not suit a store of record. */
 public final class JraftSettings {
 
     private static final Logger log = LoggerFactory.getLogger(JraftSettings.class);
@@ -38,7 +38,7 @@ public final class JraftSettings {
 
     private JraftSettings() {}
 
-    /** What jraft takes from the system's properties when its classes are loaded. */
+    /** Sets the system properties that jraft reads during class initialization. */
     public static void beforeFirstUse() {
         if (System.getProperty(BUFFER_PROPERTY) == null) {
             System.setProperty(BUFFER_PROPERTY, Integer.toString(BUFFER_BYTES));
@@ -59,9 +59,9 @@ public final class JraftSettings {
         options.setFsm(machine);
         options.setInitialConf(PeerIds.configuration(RaftMembers.ofVoters(config.voters())));
         options.setElectionTimeoutMs(electionMillis);
-        // Waited for by an election, once for each member that is away.
+        // An election waits this long for each unreachable member.
         options.setRpcConnectTimeoutMs(Math.max(50, electionMillis / 4));
-        // Answered when the other member has loaded it, however large; one that has gone is noticed by its connection.
+        // The follower responds after loading the snapshot, however large. A closed connection reveals a dead follower.
         options.setRpcInstallSnapshotTimeout(Math.toIntExact(Duration.ofDays(1).toMillis()));
         options.setLogUri(Directories.log(config.dir()).toString());
         options.setRaftMetaUri(Directories.meta(config.dir()).toString());
@@ -84,7 +84,7 @@ public final class JraftSettings {
         options.setSync(config.fsync());
         options.setSyncMeta(config.fsync());
         options.setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
-        // Byte by byte, a fifth of the CPU of large puts. Frames of the log and calls of peers have a CRC32C.
+        // jraft's bytewise checksum costs a fifth of the CPU of large puts. Log frames and peer RPCs have a CRC32C.
         options.setEnableLogEntryChecksum(false);
         options.setMaxLogsInMemoryBytes(MAX_LOGS_IN_MEMORY_BYTES);
         options.setMaxReplicatorInflightMsgs(MAX_REPLICATOR_IN_FLIGHT);
@@ -104,7 +104,7 @@ public final class JraftSettings {
         if (!config.fsync()) {
             log.warn("UNSAFE: fsync is off, a power cut will lose acknowledged writes and may elect two leaders");
         } else if (!raft.isSync() || !raft.isSyncMeta()) {
-            throw new IllegalStateException("the log and the vote must be forced to the device");
+            throw new IllegalStateException("the log and the vote must be fsynced");
         }
     }
 }

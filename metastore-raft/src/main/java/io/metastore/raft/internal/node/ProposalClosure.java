@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** jraft's view of a {@link Proposal}. Ends once: applied, refused, or with nobody knowing. */
+/** Adapts a {@link Proposal} to jraft. Completes once: applied, rejected or with an unknown outcome. */
 public final class ProposalClosure extends AtomicBoolean implements Closure {
 
     private static final long serialVersionUID = 1L;
@@ -24,7 +24,7 @@ public final class ProposalClosure extends AtomicBoolean implements Closure {
         this.inFlightBytes = inFlightBytes;
     }
 
-    /** The proposal behind jraft's closure, if it is still waited for; from now on it can only be applied. */
+    /** Claims the closure's proposal for apply, if it is still pending. */
     static @Nullable Proposal claim(@Nullable Closure done) {
         return done instanceof ProposalClosure closure && closure.end() ? closure.proposal : null;
     }
@@ -35,7 +35,7 @@ public final class ProposalClosure extends AtomicBoolean implements Closure {
         }
     }
 
-    /** Makes room for other proposals: who is answered finds it made. */
+    /** Releases in-flight capacity before the response, so that the proposer can reuse it. */
     private boolean end() {
         if (!compareAndSet(false, true)) {
             return false;
@@ -47,7 +47,7 @@ public final class ProposalClosure extends AtomicBoolean implements Closure {
     @Override
     public void run(Status status) {
         if (status.isOk()) {
-            return; // the state machine has answered
+            return; // the state machine has responded
         }
         RaftException.Reason refusal = refusalOf(status);
         fail(
@@ -57,8 +57,8 @@ public final class ProposalClosure extends AtomicBoolean implements Closure {
     }
 
     /**
-     * Why nothing was appended; null where something may have been. What was appended before the lead was lost fails with the same
-     * code as what comes after that, and in other words.
+     * Why the entry was not appended; null if it may have been. Proposals from before and after a step-down fail with
+     * the same code and differ only in the message.
      */
     private static RaftException.@Nullable Reason refusalOf(Status status) {
         String message = String.valueOf(status.getErrorMsg());

@@ -18,28 +18,25 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Rounds of heartbeats to all members. They find what a quorum has agreed on, for reads, and tell it to the others, who learn of it
- * with each heartbeat.
- */
+/** Heartbeat rounds. They confirm the commit index for ReadIndex, and send it to followers. */
 public final class QuorumRounds implements ReadIndexSource, CommitIndexBroadcaster.Source {
 
     private static final Logger log = LoggerFactory.getLogger(QuorumRounds.class);
 
     private final NodeImpl node;
     private final ReadIndexRequest request;
-    private final NodeStatus standing;
+    private final NodeStatus nodeStatus;
     private final PeerProgress progress;
     private final Executor executor;
 
-    /** @param executor on which answers are told */
-    public QuorumRounds(NodeImpl node, String group, NodeStatus standing, PeerProgress progress, Executor executor) {
+    /** @param executor runs the callbacks */
+    public QuorumRounds(NodeImpl node, String group, NodeStatus nodeStatus, PeerProgress progress, Executor executor) {
         this.node = node;
         this.request = ReadIndexRequest.newBuilder()
                 .setGroupId(group)
                 .setServerId(node.getNodeId().getPeerId().toString())
                 .build();
-        this.standing = standing;
+        this.nodeStatus = nodeStatus;
         this.progress = progress;
         this.executor = executor;
     }
@@ -48,12 +45,12 @@ public final class QuorumRounds implements ReadIndexSource, CommitIndexBroadcast
 
     @Override
     public boolean passesAtOnce() {
-        return standing.leadership().ready() && standing.isSoleVoter() && !standing.hasStopped();
+        return nodeStatus.leadership().ready() && nodeStatus.isSoleVoter() && !nodeStatus.hasStopped();
     }
 
     @Override
     public void findIndex(LongConsumer found, Consumer<String> failed) {
-        if (!standing.leadership().hasLeader() || standing.isClosing()) {
+        if (!nodeStatus.leadership().hasLeader() || nodeStatus.isClosing()) {
             // Also while this member has been elected and has not applied anything of its term.
             failed.accept("no leader");
             return;
@@ -61,8 +58,8 @@ public final class QuorumRounds implements ReadIndexSource, CommitIndexBroadcast
         node.handleReadIndexRequest(request, new RpcResponseClosureAdapter<ReadIndexResponse>() {
             @Override
             public void run(Status status) {
-                // Not here: jraft calls this holding a monitor that it also takes under its lock, and what follows
-                // takes that lock.
+                // On another thread: jraft holds a monitor here that it also takes under the node lock, and the
+                // callback takes the node lock.
                 try {
                     executor.execute(() -> tell(status));
                 } catch (RejectedExecutionException e) {
@@ -83,19 +80,19 @@ public final class QuorumRounds implements ReadIndexSource, CommitIndexBroadcast
     @Override
     public long appliedIndex() {
         // jraft counts its own entries too, but later.
-        return Math.max(standing.applied(), node.getLastAppliedLogIndex());
+        return Math.max(nodeStatus.applied(), node.getLastAppliedLogIndex());
     }
 
     @Override
     public boolean leads() {
-        return standing.leadership().self() && node.isLeader(false);
+        return nodeStatus.leadership().self() && node.isLeader(false);
     }
 
-    // ---- for the others
+    // ---- for followers
 
     @Override
     public boolean isDue(long index) {
-        if (!standing.leadership().self() || standing.hasStopped()) {
+        if (!nodeStatus.leadership().self() || nodeStatus.hasStopped()) {
             return false;
         }
         PeerId self = node.getNodeId().getPeerId();

@@ -13,18 +13,21 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes who takes part and who leads, in steps that jraft takes. Any thread; may wait for raft's lock. */
+/**
+ * Performs configuration changes and leadership transfers in steps that jraft accepts. Thread-safe; may block on the
+ * node lock.
+ */
 public final class Reconfiguration {
 
     private static final Logger log = LoggerFactory.getLogger(Reconfiguration.class);
 
     private final NodeImpl node;
-    private final NodeStatus standing;
+    private final NodeStatus nodeStatus;
     private final long self;
 
-    public Reconfiguration(NodeImpl node, NodeStatus standing, long self) {
+    public Reconfiguration(NodeImpl node, NodeStatus nodeStatus, long self) {
         this.node = node;
-        this.standing = standing;
+        this.nodeStatus = nodeStatus;
         this.self = self;
     }
 
@@ -36,19 +39,19 @@ public final class Reconfiguration {
     public CompletableFuture<Void> change(RaftMembers members) {
         RaftMembers now = members();
         boolean leaves = !members.voters().contains(self);
-        if (leaves && now.voters().size() == 2 && standing.leadership().self()) {
-            // Were it lost after it had written that it has no vote any more, and before the other had that, neither
-            // could be elected: the other would lack an entry.
+        if (leaves && now.voters().size() == 2 && nodeStatus.leadership().self()) {
+            // If the leader crashed after appending its own removal but before replicating it, neither member could be
+            // elected: the follower would lack that entry.
             handOver();
             return CompletableFuture.failedFuture(new RaftException.Refused(
-                    RaftException.Reason.NOT_LEADER, "this member is to leave, and the other to lead first"));
+                    RaftException.Reason.NOT_LEADER, "leadership must be transferred before this member is removed"));
         }
         Set<Long> promoted = new HashSet<>(now.learners());
         promoted.retainAll(members.voters());
         if (promoted.isEmpty()) {
             return step(members);
         }
-        // jraft takes no configuration in which one is a voter who was a learner in the last: he leaves and comes back.
+        // jraft cannot promote a learner directly, so remove it and add it as a voter.
         Set<Long> others = new HashSet<>(now.learners());
         others.removeAll(promoted);
         return step(new RaftMembers(now.voters(), others)).thenCompose(left -> step(members));
@@ -56,9 +59,9 @@ public final class Reconfiguration {
 
     private CompletableFuture<Void> step(RaftMembers members) {
         CompletableFuture<Void> changed = new CompletableFuture<>();
-        if (standing.hasStopped() || !standing.leadership().self()) {
+        if (nodeStatus.hasStopped() || !nodeStatus.leadership().self()) {
             changed.completeExceptionally(
-                    new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member does not lead"));
+                    new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member is not the leader"));
             return changed;
         }
         try {
@@ -83,11 +86,11 @@ public final class Reconfiguration {
         }
     }
 
-    /** Has any other member lead, if one can. */
+    /** Transfers leadership to any eligible voter. */
     public void handOver() {
         Status status = node.transferLeadershipTo(PeerId.ANY_PEER);
         if (!status.isOk()) {
-            log.warn("no other member can lead now reason={}", status);
+            log.warn("cannot transfer leadership reason={}", status);
         }
     }
 }

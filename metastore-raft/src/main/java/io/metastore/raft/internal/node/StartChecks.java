@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Whether log, vote, snapshot and state belong together; a member whose files do not must not start. */
+/** Refuses to start a member whose log, vote, snapshot and state are inconsistent. */
 public final class StartChecks {
 
     private final Path dir;
@@ -50,7 +50,9 @@ public final class StartChecks {
         return snapshot == null ? 0 : snapshot.index();
     }
 
-    /** Whether the log ends before the newest snapshot does, or is another: raft drops all of it at the next start. */
+    /**
+     * Whether the log ends before the latest snapshot or conflicts with it. jraft then discards the log at start-up.
+     */
     public boolean isOutdated(SegmentedLog log) throws IOException {
         if (snapshot == null) {
             return false;
@@ -76,7 +78,7 @@ public final class StartChecks {
             throw new RaftStartException(String.format(
                     Locale.ROOT,
                     "the state holds entries up to %d, but the raft log in %s ends with entry %d:"
-                            + " entries that were durable are lost; remove this member and add it anew",
+                            + " entries that were durable are lost; remove this member and add it again",
                     appliedIndex,
                     dir,
                     last));
@@ -90,7 +92,8 @@ public final class StartChecks {
     private void checkTermOfApplied(SegmentedLog log, long snapshotIndex, long snapshotTerm)
             throws IOException, RaftStartException {
         LogRecord record = log.read(appliedIndex);
-        // The snapshot first: who was sent one may have ended before his log lost what it had from another leader.
+        // Prefer the snapshot: a follower may have crashed after installing it but before discarding conflicting
+        // entries.
         long expected = appliedIndex == snapshotIndex ? snapshotTerm : record != null ? record.term() : appliedTerm;
         if (expected != appliedTerm) {
             throw new RaftStartException(String.format(

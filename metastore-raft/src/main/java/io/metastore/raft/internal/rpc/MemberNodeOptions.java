@@ -5,7 +5,7 @@ import io.metastore.raft.PeerTransport;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 
-/** jraft's options of one member, with the transport of that member: jraft knows one RPC factory for the whole JVM. */
+/** Node options that carry the member's transport, because jraft has one RPC factory per JVM. */
 public final class MemberNodeOptions extends NodeOptions {
 
     private final long self;

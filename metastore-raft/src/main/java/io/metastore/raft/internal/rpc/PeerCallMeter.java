@@ -13,10 +13,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the calls that this member makes, and tells which are snapshots and which heartbeats came late. Any thread.
+ * Observes outgoing RPCs and reports snapshot transfers and late heartbeats. Thread-safe.
  *
- * <p>jraft sends the next heartbeat an interval after the answer to the last one. One that comes an interval later than that is
- * late, and only the leader can be the reason; after an answer that did not come, the other may be it, so nothing is said.
+ * <p>jraft sends a heartbeat one interval after the previous response. A delay of another interval can only be the
+ * leader's fault. After a missing response the follower may be the cause, so nothing is reported.
  */
 public final class PeerCallMeter {
     private final RaftObserver observer;
@@ -30,7 +30,7 @@ public final class PeerCallMeter {
         this.nanoTime = nanoTime;
     }
 
-    /** To be called when a call is made; returns what is to be told of its end. */
+    /** Records the start of an RPC and returns the callback for its completion. */
     InvokeCallback calling(long member, Object request, InvokeCallback callback) {
         if (request instanceof AppendEntriesRequest append) {
             return JraftInternals.isHeartbeat(append) ? heartbeat(member, append.getTerm(), callback) : callback;
@@ -86,7 +86,7 @@ public final class PeerCallMeter {
         }
     }
 
-    /** What jraft is told, is told here first. */
+    /** Observes the result before jraft receives it. */
     private abstract static class Told implements InvokeCallback {
         private final InvokeCallback callback;
 

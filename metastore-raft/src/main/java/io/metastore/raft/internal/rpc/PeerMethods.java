@@ -13,17 +13,17 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that members make: request and answer, by name. */
+/** The Raft RPCs by name, with their request and response types. */
 public final class PeerMethods {
 
-    /** A part of a file of a snapshot. */
+    /** Fetches one chunk of a snapshot file. */
     public static final String GET_FILE = "GetFile";
 
     public static final String INSTALL_SNAPSHOT = "InstallSnapshot";
 
     private static final int CRC_BYTES = Integer.BYTES;
 
-    /** More entries than fit this take longer, and whoever makes so many does not wait for each. */
+    /** Larger batches take longer, and their clients do not wait for each write. */
     private static final int SHORT_BYTES = 4 << 10;
 
     /** A Raft RPC. The responses of a {@code sealed} one end with a checksum, because they are written to disk unchanged. */
@@ -34,15 +34,15 @@ public final class PeerMethods {
         }
 
         /**
-         * An answer that is an error lacks what an answer must have.
+         * Parses a response. Error responses lack required fields.
          *
-         * @throws InvalidProtocolBufferException also where the checksum of a sealed answer is wrong
+         * @throws InvalidProtocolBufferException also where the checksum of a sealed response is wrong
          */
         Message parseResponse(byte[] body) throws InvalidProtocolBufferException {
             return response.getParserForType().parsePartialFrom(body, 0, sealed ? unsealed(body) : body.length);
         }
 
-        /** What goes to the caller. */
+        /** Serializes a response. */
         public byte[] bytesOf(Message answer) {
             Message whole = answerOf(answer);
             int length = whole.getSerializedSize();
@@ -61,7 +61,7 @@ public final class PeerMethods {
         private static int unsealed(byte[] body) throws InvalidProtocolBufferException {
             int length = body.length - CRC_BYTES;
             if (length < 0 || ByteBuffer.wrap(body).getInt(length) != crc(body, length)) {
-                throw new InvalidProtocolBufferException("the checksum of what another member sent is wrong");
+                throw new InvalidProtocolBufferException("checksum mismatch in a peer's response");
             }
             return length;
         }
@@ -72,7 +72,10 @@ public final class PeerMethods {
             return (int) crc.getValue();
         }
 
-        /** jraft says by the class of an answer that it is an error; bytes have no class, so it goes into the field for it. */
+        /**
+         * jraft identifies an error by its class, which serialization loses, so it goes into the response's error
+         * field.
+         */
         private Message answerOf(Message answer) {
             if (!(answer instanceof RpcRequests.ErrorResponse) || response instanceof RpcRequests.ErrorResponse) {
                 return answer;
@@ -133,14 +136,14 @@ public final class PeerMethods {
     public static Method of(Object request) {
         Method method = BY_REQUEST.get(request.getClass());
         if (method == null) {
-            throw new IllegalArgumentException("members do not call each other with " + request.getClass());
+            throw new IllegalArgumentException("unsupported Raft request type " + request.getClass());
         }
         return method;
     }
 
     /**
-     * Whether raft is soon done with a call of this size, and with an answer that says yes: a heartbeat, or few entries for a
-     * member that then has all that is agreed on. For one that is behind, the disk may have to be read.
+     * Whether jraft handles this request and its successful response quickly: a heartbeat, or a small batch that brings
+     * a follower up to the commit index. A lagging follower can require disk reads.
      */
     static boolean isShort(Message request, int bytes) {
         return request instanceof RpcRequests.AppendEntriesRequest append
@@ -149,8 +152,8 @@ public final class PeerMethods {
     }
 
     /**
-     * Whether a call carries entries, looks which ones the other has, or makes it lead, which it should do with all that it was
-     * sent. A heartbeat does none of that, and may overtake entries: it refers to none that is under way.
+     * Whether a request must stay in log order: entries, probes, and TimeoutNow, which should follow all entries sent.
+     * Heartbeats never refer to in-flight entries and may overtake them.
      */
     static boolean goesWithEntries(Message request) {
         return request instanceof RpcRequests.AppendEntriesRequest append

@@ -39,7 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Hands what other members call to jraft. Only the calls of {@link PeerMethods} exist; there is no remote control. */
+/** Dispatches peer requests to jraft. Only {@link PeerMethods} are served, not jraft's administrative RPCs. */
 public final class PeerRequests implements PeerTransport.Service, AutoCloseable {
 
     private static final int THREADS = 8;
@@ -50,26 +50,26 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private final UnaryOperator<ReadIndexRequest> reads;
     private final RaftObserver observer;
     private final ThreadPoolExecutor executor;
-    private final SnapshotRateLimiter pace;
+    private final SnapshotRateLimiter snapshotLimiter;
     private final ScheduledExecutorService timer;
     private final Map<String, RpcProcessor<? extends Message>> processors;
     private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
 
     /**
      * @param reads decides whether a read of another member needs a round; see {@code FollowerReadIndexPolicy}
-     * @param timer for what may not go on at once
-     * @param observer told of the snapshots that come in
+     * @param timer schedules delayed work
+     * @param observer notified of incoming snapshots
      */
     public PeerRequests(
             Node node,
             UnaryOperator<ReadIndexRequest> reads,
             ThreadNames names,
-            SnapshotRateLimiter pace,
+            SnapshotRateLimiter snapshotLimiter,
             ScheduledExecutorService timer,
             RaftObserver observer) {
         this.node = node;
         this.reads = reads;
-        this.pace = pace;
+        this.snapshotLimiter = snapshotLimiter;
         this.timer = timer;
         this.observer = observer;
         executor = new ThreadPoolExecutor(
@@ -101,7 +101,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     public void handle(String from, String method, byte[] body, PeerTransport.Reply reply) {
         PeerMethods.Method known = PeerMethods.named(method);
         if (known == null) {
-            reply.failed(new IllegalArgumentException("members do not call " + method));
+            reply.failed(new IllegalArgumentException("unknown Raft RPC " + method));
             return;
         }
         try {
@@ -133,8 +133,8 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     }
 
     /**
-     * A leader that has missed the answers to its entries may send a snapshot of less than this member has applied. jraft would
-     * fetch that, refuse it as stale, and be sent it again without end. Told that it is there, the leader goes on behind it (etcd:
+     * A leader that missed AppendEntries responses can send a snapshot below the applied index. jraft would fetch it,
+     * reject it as stale and receive it again forever. Reporting success makes the leader continue after it (etcd:
      * raft.go, handleSnapshot).
      */
     private boolean hasAllOf(InstallSnapshotRequest install) {
@@ -151,20 +151,20 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
 
     private Executor executorFor(Message request, PeerConnection connection) {
         if (request instanceof PingRequest) {
-            return Runnable::run; // members wait for it with locks held, so it waits for nothing
+            return Runnable::run; // peers wait for this response while holding locks, so it must not block
         }
-        // Entries of one leader are taken in one after the other. Not as jraft would do it, with a thread for each
-        // leader: ending that thread can wait for a lock that the thread itself needs.
+        // Processes each leader's entries serially. jraft uses a thread per leader instead, and stopping that thread
+        // can deadlock.
         return request instanceof AppendEntriesRequest ? connection.inOrder : executor;
     }
 
     private void answer(PeerMethods.Method method, Message response, PeerTransport.Reply reply) {
         byte[] body = method.bytesOf(response);
-        long wait = method.name().equals(PeerMethods.GET_FILE) ? pace.reserve(body.length) : 0;
+        long wait = method.name().equals(PeerMethods.GET_FILE) ? snapshotLimiter.reserve(body.length) : 0;
         if (wait == 0) {
             reply.answered(body);
         } else if (wait == SnapshotRateLimiter.FULL) {
-            reply.failed(new RejectedExecutionException("too many members ask for a snapshot at once"));
+            reply.failed(new RejectedExecutionException("too many concurrent snapshot requests"));
         } else {
             try {
                 var unused = timer.schedule(() -> reply.answered(body), wait, TimeUnit.NANOSECONDS);
@@ -174,7 +174,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         }
     }
 
-    /** What is to be told of the answer before it leaves. */
+    /** Observes the response before it is sent. */
     private Consumer<Message> observing(Message request) {
         if (!(request instanceof InstallSnapshotRequest snapshot)) {
             return answer -> {};

@@ -25,7 +25,8 @@ final class SerialExecutor implements Executor {
     public void execute(Runnable task) {
         synchronized (tasks) {
             if (tasks.size() >= maxQueued) {
-                throw new RejectedExecutionException(String.format(Locale.ROOT, "%d tasks wait already", maxQueued));
+                throw new RejectedExecutionException(
+                        String.format(Locale.ROOT, "%d tasks are already queued", maxQueued));
             }
             tasks.add(task);
             if (running) {

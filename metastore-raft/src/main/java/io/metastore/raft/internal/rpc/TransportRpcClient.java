@@ -30,7 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** jraft's calls to other members, put onto the transport of the member that makes them. */
+/** Sends jraft's RPCs over the member's peer transport. */
 public final class TransportRpcClient implements RpcClient {
 
     private PeerTransport.@Nullable Client client;
@@ -76,14 +76,14 @@ public final class TransportRpcClient implements RpcClient {
 
     @Override
     public void registerConnectEventListener(ReplicatorGroup replicatorGroup) {
-        // Replicators to members that were away are restarted by the leader's own timer.
+        // Replicators to members that were unreachable are restarted by the leader's own timer.
     }
 
     @Override
     public Object invokeSync(Endpoint endpoint, Object request, @Nullable InvokeContext context, long timeoutMillis)
             throws InterruptedException, RemotingException {
         if (request instanceof PingRequest) {
-            // jraft asks so, with locks held, whether there is a connection: what stands needs no answer of the other.
+            // jraft pings while holding locks to check for a connection. An established one needs no round trip.
             if (client().awaitReachable(PeerIds.memberId(endpoint), timeoutMillis)) {
                 return ErrorResponse.newBuilder().setErrorCode(0).build();
             }
@@ -122,7 +122,7 @@ public final class TransportRpcClient implements RpcClient {
         InvokeCallback heard = callback;
         if (request instanceof AppendEntriesRequest append) {
             long last = append.getPrevLogIndex() + append.getEntriesCount();
-            // Of what comes after its last entry a member does not believe that it is agreed on.
+            // A follower caps the commit index at its last entry.
             seen.told(member, Math.min(last, append.getCommittedIndex()));
             if (append.getEntriesCount() > 0) {
                 heard = noting(seen, member, last, callback);
@@ -149,7 +149,7 @@ public final class TransportRpcClient implements RpcClient {
         }
     }
 
-    /** Notes what a member has taken, after jraft has heard of it. */
+    /** Records the follower's match index after jraft has processed the response. */
     private static InvokeCallback noting(PeerProgress seen, long member, long last, InvokeCallback callback) {
         return (answer, failure) -> {
             callback.complete(answer, failure);
@@ -160,11 +160,10 @@ public final class TransportRpcClient implements RpcClient {
     }
 
     /**
-     * Tells jraft of the answer.
+     * Delivers the response to jraft.
      *
-     * @param atOnce whether it may hear of a success on the thread that the answer comes on. That spares a write, which most
-     *     members have by then, one more thread that has to wake up. Of anything else it hears on {@code executor}: it may
-     *     wait for locks that are held long.
+     * @param atOnce whether a success may be delivered on the transport thread, which saves a thread wake-up per write.
+     *     Other results use {@code executor}, because they can block on long-held locks.
      */
     private record Reply(
             long member,
@@ -218,7 +217,7 @@ public final class TransportRpcClient implements RpcClient {
                         answer,
                         () -> run(() -> {
                             callback.complete(answer, failure);
-                            progress.snapshotSent(member); // now, for jraft may have begun to send the next
+                            progress.snapshotSent(member); // now, because jraft may already be sending the next
                         }));
             } else {
                 callback.complete(answer, failure);
@@ -229,7 +228,7 @@ public final class TransportRpcClient implements RpcClient {
             try {
                 executor.execute(task);
             } catch (RejectedExecutionException e) {
-                // The member is closing; nobody waits.
+                // The member is closing; no caller waits.
             }
         }
     }

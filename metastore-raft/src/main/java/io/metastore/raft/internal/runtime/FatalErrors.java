@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The one way in which a member fails: the first report reaches the {@link FatalHandler}, all later ones are logged. */
+/** Handles all fatal errors of a node: the first report reaches the {@link FatalHandler}, all later ones are logged. */
 public final class FatalErrors {
 
     private static final Logger log = LoggerFactory.getLogger(FatalErrors.class);
@@ -25,7 +25,7 @@ public final class FatalErrors {
         this.onFirst = onFirst;
     }
 
-    /** While the node starts, its failure is an exception of the start and not told to the handler. */
+    /** During start-up a failure is thrown to the caller instead of reaching the handler. */
     public void started() {
         Failure early;
         synchronized (lock) {
@@ -37,7 +37,7 @@ public final class FatalErrors {
         }
     }
 
-    /** What fails from now on fails because the member stops. */
+    /** Treats later failures as a consequence of shutdown. */
     public void closing() {
         closing = true;
     }

@@ -4,7 +4,7 @@ import io.metastore.raft.Leadership;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/** Where this member stands, for those of its parts that act on it. Any thread. */
+/** The node's leadership and lifecycle state, shared by its components. Thread-safe. */
 public final class NodeStatus {
 
     private final FatalErrors fatal;
@@ -15,7 +15,7 @@ public final class NodeStatus {
     /** Written by the apply thread. */
     private volatile long applied;
 
-    /** @param soleVoter whether nobody else has a say */
+    /** @param soleVoter whether this member is the only voter */
     public NodeStatus(FatalErrors fatal, BooleanSupplier soleVoter) {
         this.fatal = fatal;
         this.soleVoter = soleVoter;
@@ -29,7 +29,7 @@ public final class NodeStatus {
         leadership = now;
     }
 
-    /** It leads no more, and knows of nobody who does. */
+    /** Records that there is no known leader. */
     public void stepDown() {
         leadership = new Leadership(leadership.term(), 0, false, false);
     }
@@ -55,7 +55,7 @@ public final class NodeStatus {
         return closing.get();
     }
 
-    /** False if that was said before. */
+    /** Returns false if the node was already closing. */
     public boolean beginClosing() {
         return closing.compareAndSet(false, true);
     }

@@ -10,13 +10,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Member ids as jraft writes them down. jraft takes a member for the address it listens on; ours is its id, so that one
- * that lost its data and comes back where it was is somebody else, and one that moves is still itself. Where a member is
- * reached, the {@code PeerTransport} knows.
+ * Converts between member IDs and jraft peer IDs. jraft identifies a peer by address. Using the member ID instead makes
+ * a replacement at the same address a new peer, and lets a member move. {@code PeerTransport} resolves the real
+ * address.
  */
 public final class PeerIds {
 
-    /** jraft wants one. */
+    /** jraft requires a port. */
     private static final int PORT = 1;
 
     private PeerIds() {}
@@ -42,7 +42,7 @@ public final class PeerIds {
         return ids;
     }
 
-    /** 0 if it is nobody. */
+    /** 0 for an empty peer ID. */
     public static long memberId(@Nullable PeerId peer) {
         return peer == null || peer.isEmpty() ? 0 : memberId(peer.getEndpoint());
     }

@@ -5,20 +5,17 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * How far the others are, as their answers say: the last entry that a member has in common with this leader's log, and the
- * last that it knows to be agreed on. Any thread.
- */
+/** Tracks each follower's match index and the commit index that it was sent. Thread-safe. */
 public final class PeerProgress {
 
-    /** Told of each member that takes entries. */
+    /** Notified when a follower acknowledges entries. */
     public interface Listener {
 
         /**
-         * A member has taken entries. Must not block.
+         * A follower acknowledged entries. Must not block.
          *
-         * @param index of the last one
-         * @param known the last entry that the member was told is agreed on
+         * @param index its match index
+         * @param known the commit index that it was sent
          */
         void taken(long index, long known);
     }
@@ -26,18 +23,18 @@ public final class PeerProgress {
     private record Seen(long term, long lastLogIndex) {}
 
     private final Map<Long, Seen> seen = new ConcurrentHashMap<>();
-    /** The last entry that a member has taken, as far as jraft has heard. */
+    /** Match indexes from responses that jraft has processed. */
     private final Map<Long, Seen> taken = new ConcurrentHashMap<>();
 
     private final Map<Long, Long> toldCommitted = new ConcurrentHashMap<>();
-    /** Who was told of entries, or that there are none. */
+    /** Members that were sent entries or a heartbeat. */
     private final Set<Long> called = ConcurrentHashMap.newKeySet();
-    /** How many calls to take a snapshot have not been answered: a new one may be made before the last is given up. */
+    /** Pending InstallSnapshot requests: a new one can start before the previous one is abandoned. */
     private final Map<Long, Integer> snapshots = new ConcurrentHashMap<>();
 
     private volatile Listener listener = (index, known) -> {};
 
-    /** From now on this one is told. */
+    /** Sets the listener. */
     public void tell(Listener told) {
         listener = told;
     }
@@ -52,25 +49,25 @@ public final class PeerProgress {
         called.add(member);
     }
 
-    /** Whether the member was sent word that the entry is agreed on. */
+    /** Whether the follower was sent a commit index that covers the entry. */
     public boolean wasTold(long member, long index) {
         return toldCommitted.getOrDefault(member, 0L) >= index;
     }
 
-    /** Whom this member has called as leader since this was last asked. */
+    /** The members that this leader has contacted since the last call. */
     public Set<Long> takeCalled() {
         Set<Long> those = Set.copyOf(called);
         called.removeAll(those);
         return those;
     }
 
-    /** To be called when jraft has heard of it, which tells a member of no entry that it is not known to have. */
+    /** Call after jraft has processed the response, because jraft caps the commit index it sends at the match index. */
     public void taken(long member, long term, long index) {
         taken.merge(member, new Seen(term, index), PeerProgress::later);
         listener.taken(index, toldCommitted.getOrDefault(member, 0L));
     }
 
-    /** Answers come in any order. */
+    /** Responses can arrive out of order. */
     private static Seen later(Seen one, Seen other) {
         boolean isOther = one.term == other.term ? one.lastLogIndex < other.lastLogIndex : one.term < other.term;
         return isOther ? other : one;
@@ -84,7 +81,10 @@ public final class PeerProgress {
         snapshots.computeIfPresent(member, (id, calls) -> calls == 1 ? null : calls - 1);
     }
 
-    /** Empty if the member has not answered in this term, or is sent a snapshot: what follows its last entry is in no log. */
+    /**
+     * Empty if the follower has not responded in this term, or is receiving a snapshot because its next entry is
+     * compacted.
+     */
     public OptionalLong lastLogIndex(long member, long term) {
         Seen last = seen.get(member);
         return last == null || last.term != term || snapshots.containsKey(member)
@@ -92,7 +92,7 @@ public final class PeerProgress {
                 : OptionalLong.of(last.lastLogIndex);
     }
 
-    /** Whether a heartbeat would tell the member that the entry is agreed on: it has it, and does not know. */
+    /** Whether the follower has the entry but needs a heartbeat to learn that it is committed. */
     public boolean canBeTold(long member, long index) {
         Seen last = taken.get(member);
         return last != null && last.lastLogIndex >= index && !wasTold(member, index);

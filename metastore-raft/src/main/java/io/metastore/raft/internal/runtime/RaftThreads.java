@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The threads that are a member's own; jraft has more, which its members share. */
+/** The threads of one node. jraft has additional threads that all nodes share. */
 public final class RaftThreads implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(RaftThreads.class);
@@ -41,12 +41,12 @@ public final class RaftThreads implements AutoCloseable {
         return names;
     }
 
-    /** For what is short and must not wait: reads go on here. */
+    /** For short, non-blocking tasks, such as resuming reads. */
     public ScheduledThreadPoolExecutor timer() {
         return timer;
     }
 
-    /** For what takes long: snapshots, and what jraft must be told without its locks. */
+    /** For slow tasks: snapshots, and calls into jraft that must be made without its locks. */
     public ExecutorService snapshot() {
         return snapshot;
     }
@@ -60,17 +60,17 @@ public final class RaftThreads implements AutoCloseable {
         }
     }
 
-    /** For what is rare and may wait for raft's lock while a snapshot waits for the disk. */
+    /** For rare tasks that may block on the node lock while a snapshot waits for the disk. */
     public void onOwnThread(Runnable task) {
         names.factory("raft-once").newThread(task).start();
     }
 
-    /** Each sends to some of the other members. */
+    /** Each executor serves a subset of the peers. */
     public DefaultFixedThreadsExecutorGroup senders() {
         return senders;
     }
 
-    /** Waits for them, but not for ever. */
+    /** Waits for the threads, with a timeout. */
     @Override
     public void close() {
         senders.shutdownGracefully(CLOSE_SECONDS, TimeUnit.SECONDS);

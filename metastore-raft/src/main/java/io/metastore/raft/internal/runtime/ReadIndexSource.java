@@ -4,19 +4,19 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * What the barrier stands on. Never called with the barrier's lock held: raft takes locks of its own to answer, and tells
- * outcomes while it holds them.
+ * The node as the read barrier sees it. Never called under the barrier's lock, because jraft takes its own locks and
+ * runs callbacks under them.
  */
 public interface ReadIndexSource {
 
-    /** Whether no one else can have agreed on anything that is not applied here. */
+    /** Whether reads can skip ReadIndex because no other member can commit entries. */
     boolean passesAtOnce();
 
-    /** Asks a quorum for the committed index; one of the two is told, on any thread, perhaps at once. */
+    /** Requests a read index. One callback runs, on any thread, possibly inline. */
     void findIndex(LongConsumer found, Consumer<String> failed);
 
     long appliedIndex();
 
-    /** Whether this member leads, as raft itself knows: the apply thread may hear late that a lead is lost. */
+    /** Whether jraft considers this member the leader; the apply thread can learn of a step-down late. */
     boolean leads();
 }

@@ -15,15 +15,15 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * Guards jraft's own file in a snapshot, which says who the voters are and has no checksum: with one bit flipped a member would
- * count on another majority than the others. The file has room for a checksum of each file that it lists. That of the manifest,
- * which has its own, is taken for this; so a version that knows nothing of it reads the snapshot as ever.
+ * Protects jraft's snapshot metadata file, which lists the voters and has no checksum: one flipped bit could change the
+ * quorum. The checksum is stored in the per-file checksum field of the manifest, which has its own, so older versions
+ * still read the snapshot.
  */
 public final class MetaChecksum {
 
     private MetaChecksum() {}
 
-    /** What the manifest is to be listed with. */
+    /** The file metadata to register the manifest with. */
     static LocalFileMeta of(SnapshotMeta meta) {
         CRC32C crc = new CRC32C();
         crc.update(meta.toByteArray());
@@ -32,7 +32,7 @@ public final class MetaChecksum {
                 .build();
     }
 
-    /** Of a snapshot that was written without the checksum, only index and term can be checked. */
+    /** For a snapshot that was written without the checksum, only index and term can be checked. */
     static boolean isSound(LocalSnapshotPbMeta listing, SnapshotManifest manifest) {
         SnapshotMeta meta = listing.getMeta();
         String checksum = of(meta).getChecksum();
@@ -50,7 +50,7 @@ public final class MetaChecksum {
         Path file = snapshot.resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE);
         String damaged = "snapshot is damaged: %s is not what was written".formatted(file);
         try {
-            // Not by jraft's ProtoBufFile, which asks for as much memory as a damaged length says.
+            // Avoids jraft's ProtoBufFile, which allocates whatever a corrupt length says.
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             String type = StandardCharsets.UTF_8.decode(next(bytes)).toString();
             if (!type.equals(LocalSnapshotPbMeta.getDescriptor().getFullName())
@@ -65,7 +65,7 @@ public final class MetaChecksum {
         }
     }
 
-    /** A length, and so many bytes. */
+    /** Reads a length-prefixed field. */
     private static ByteBuffer next(ByteBuffer bytes) {
         int length = bytes.getInt();
         ByteBuffer part = bytes.slice(bytes.position(), length);

@@ -26,22 +26,22 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that the leader holds open for this member. One thread reads; any may cancel.
+ * A snapshot that the leader holds open for this follower. One thread reads; any thread may cancel.
  *
- * <p>A part that gets lost is asked for again. One that is refused is not: the leader has closed the snapshot, because it sends one
- * anew or does not lead any more, and will not open it again.
+ * <p>Lost chunk requests are retried. Rejected ones are not: the leader has permanently closed the snapshot, because it
+ * is sending a new one or has stepped down.
  */
 public final class RemoteSnapshot {
 
-    /** Of the files that list the others, with some 50 bytes for each. */
+    /** Size limit of the manifest and metadata files, which use about 50 bytes per file. */
     private static final int MAX_LIST_BYTES = 16 << 20;
 
-    private static final int ANSWER_MILLIS = 10_000;
+    private static final int RESPONSE_TIMEOUT_MILLIS = 10_000;
     private static final long PAUSE_MILLIS = 100;
-    /** A connection that broke is there again by then, if ever. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+    /** Long enough for a broken connection to recover. */
+    private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-    /** The leader does not give it, or what it gives is damaged. This member's disk has no part in it. */
+    /** The leader did not supply a valid snapshot. The local disk is not the cause. */
     static class UnavailableException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -51,7 +51,7 @@ public final class RemoteSnapshot {
         }
     }
 
-    /** What the leader gives is not what it once wrote. */
+    /** The leader's snapshot is corrupt. */
     static final class DamagedException extends UnavailableException {
 
         private static final long serialVersionUID = 1;
@@ -63,16 +63,17 @@ public final class RemoteSnapshot {
 
     private record Answer(Status status, @Nullable GetFileResponse part) {}
 
-    private static final Answer CANCELLED = new Answer(new Status(RaftError.ECANCELED, "not wanted any more"), null);
+    private static final Answer CANCELLED =
+            new Answer(new Status(RaftError.ECANCELED, "snapshot transfer cancelled"), null);
 
     private final RaftClientService members;
     private final Endpoint leader;
     private final long reader;
     private final int partBytes;
-    /** The answer to the one question that is open, and {@link #CANCELLED}. */
+    /** Holds the response to the pending request, and {@link #CANCELLED}. */
     private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
 
-    /** @param uri what the leader calls it: remote://leader/reader */
+    /** @param uri the leader's snapshot URI: remote://leader/reader */
     public RemoteSnapshot(String uri, RaftClientService members, int partBytes) {
         int slash = uri.lastIndexOf('/');
         leader = PeerId.parsePeer(uri.substring(Snapshot.REMOTE_SNAPSHOT_URI_SCHEME.length(), slash))
@@ -82,7 +83,7 @@ public final class RemoteSnapshot {
         this.partBytes = partBytes;
     }
 
-    /** Ends reading, now or when it begins. */
+    /** Cancels current and future reads. */
     void cancel() {
         answers.add(CANCELLED);
     }
@@ -128,7 +129,7 @@ public final class RemoteSnapshot {
         Directories.force(target);
     }
 
-    /** Returns how long the file is. */
+    /** Returns the file length. */
     private long read(String name, long maxBytes, OutputStream target)
             throws IOException, UnavailableException, InterruptedException {
         long offset = 0;
@@ -160,7 +161,7 @@ public final class RemoteSnapshot {
             if (answer.part != null) {
                 return answer.part;
             }
-            boolean again = isLost(answer.status) && System.nanoTime() - firstAsked < PATIENCE_NANOS;
+            boolean again = isLost(answer.status) && System.nanoTime() - firstAsked < RETRY_TIMEOUT_NANOS;
             Answer end = again ? answers.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS) : answer;
             if (end != null) {
                 throw new UnavailableException("%s: %s".formatted(name, end.status));
@@ -169,15 +170,16 @@ public final class RemoteSnapshot {
     }
 
     private void ask(GetFileRequest request) {
-        var unused = members.getFile(leader, request, ANSWER_MILLIS, new RpcResponseClosureAdapter<GetFileResponse>() {
-            @Override
-            public void run(Status status) {
-                answers.add(new Answer(status, getResponse()));
-            }
-        });
+        var unused = members.getFile(
+                leader, request, RESPONSE_TIMEOUT_MILLIS, new RpcResponseClosureAdapter<GetFileResponse>() {
+                    @Override
+                    public void run(Status status) {
+                        answers.add(new Answer(status, getResponse()));
+                    }
+                });
     }
 
-    /** Whether the leader may not even have seen the question. */
+    /** Whether the request may not have reached the leader. */
     private static boolean isLost(Status status) {
         return status.getCode() == RaftError.EINTERNAL.getNumber()
                 || status.getCode() == RaftError.ETIMEDOUT.getNumber();

@@ -8,33 +8,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks whether the newest snapshot of this member is as it was written, when another member has said that it is not. One that is
- * damaged is replaced. If that one is too, the damage is in files that it shares with the state itself: then another member must
- * send his. The snapshot thread.
+ * Verifies the latest local snapshot after a follower reports it corrupt, and replaces it if so. If the replacement is
+ * corrupt too, the corruption is in files shared with the state, and another member must become leader and send its
+ * snapshot. Runs on the snapshot thread.
  */
 public final class SnapshotCheck implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(SnapshotCheck.class);
 
-    /** What can be done about it. */
+    /** Recovery actions. */
     interface Remedy {
 
-        /** Takes a snapshot anew. */
+        /** Takes a new snapshot. */
         void replace();
 
-        /** Has another member lead, if there is one that can. */
+        /** Transfers leadership, if a voter is eligible. */
         void handOver();
     }
 
     private final Path root;
     private final Remedy remedy;
 
-    /** Each snapshot is looked at once. */
+    /** Each snapshot is verified once. */
     private @Nullable Path checked;
 
     private boolean replaced;
 
-    /** @param root where snapshots are */
+    /** @param root the snapshot directory */
     public SnapshotCheck(Path root, Remedy remedy) {
         this.root = root;
         this.remedy = remedy;
@@ -49,7 +49,7 @@ public final class SnapshotCheck implements Runnable {
                 check(newest.get());
             }
         } catch (IOException e) {
-            log.warn("snapshots cannot be looked at in {}", root, e);
+            log.warn("cannot verify the snapshots in {}", root, e);
         }
     }
 
@@ -59,11 +59,11 @@ public final class SnapshotCheck implements Runnable {
             replaced = false;
         } catch (IOException damage) {
             if (!SnapshotFiles.newest(root).equals(Optional.of(snapshot))) {
-                return; // it was replaced while we looked
+                return; // replaced during verification
             }
             if (replaced) {
                 log.error(
-                        "the state of this member is damaged, others cannot be brought up to date by it: remove it and add it anew",
+                        "the state of this member is damaged and cannot be sent to followers: remove this member and add it again",
                         damage);
                 remedy.handOver();
             } else {

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the leader's snapshot this member's own, once every file is as the manifest has it. The first file that cannot be had ends it:
- * the leader is told so, and sends a snapshot anew.
+ * Downloads the leader's snapshot and keeps it once every file matches the manifest. The first failure aborts the
+ * download and is reported to the leader, which sends a snapshot again.
  */
 public final class SnapshotFetch extends SnapshotCopier {
 
@@ -37,7 +37,7 @@ public final class SnapshotFetch extends SnapshotCopier {
 
     @Override
     public void start() {
-        // jraft has a thread wait for it from the beginning: that one does the work.
+        // The download runs on the thread that jraft already blocks to wait for it.
     }
 
     @Override
@@ -79,7 +79,7 @@ public final class SnapshotFetch extends SnapshotCopier {
             Thread.currentThread().interrupt();
             setError(RaftError.EINTR, "interrupted");
         } catch (IOException | RuntimeException e) {
-            // By this code jraft knows that the member must stop.
+            // This code makes jraft stop the node.
             setError(RaftError.EIO, "a snapshot cannot be written: %s", e);
         }
     }
@@ -89,10 +89,10 @@ public final class SnapshotFetch extends SnapshotCopier {
         var meta = remote.meta(manifest);
         SnapshotWriter writer = storage.create();
         if (writer == null) {
-            throw new IOException("no directory for it");
+            throw new IOException("cannot create the snapshot directory");
         }
         try (writer) {
-            writer.setError(RaftError.EINTR, "not whole"); // what is closed so is deleted
+            writer.setError(RaftError.EINTR, "not whole"); // closing a failed writer deletes its files
             Path snapshot = Path.of(writer.getPath());
             writer.saveMeta(meta);
             manifest.write(snapshot);

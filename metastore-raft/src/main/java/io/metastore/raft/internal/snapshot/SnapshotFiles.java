@@ -33,11 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves and loads the state as jraft's writer and reader want it.
+ * Saves and loads the state through jraft's snapshot writer and reader.
  *
- * <p>The state machine writes on the apply thread; then, on the snapshot thread, its files are forced to the device and
- * written down in a {@link SnapshotManifest}. Only after that jraft gives the snapshot its name, drops the one before,
- * and shortens the log. Nothing is loaded before the manifest was checked.
+ * <p>The state machine writes on the apply thread; then, on the snapshot thread, its files are fsynced and recorded in
+ * a {@link SnapshotManifest}. Only then does jraft rename the snapshot, delete the previous one and compact the log.
+ * Nothing is loaded before the manifest was checked.
  */
 public final class SnapshotFiles {
 
@@ -52,7 +52,7 @@ public final class SnapshotFiles {
     private final FatalErrors fatal;
     private final RaftObserver observer;
 
-    /** What jraft's own file in the newest snapshot says; null until one was saved or loaded. */
+    /** Metadata of the latest snapshot; null until one is saved or loaded. */
     private volatile @Nullable SnapshotMeta newestMeta;
 
     private final Object renewing = new Object();
@@ -92,7 +92,7 @@ public final class SnapshotFiles {
             SnapshotMeta meta = writer.getCurrentMeta();
             long index = meta.getLastIncludedIndex();
             if (index > machine.appliedIndex()) {
-                // The last entries were jraft's own: the state is the same, its mark must say so too.
+                // The last entries were internal to jraft: only the applied index must advance.
                 machine.appliedEmpty(index, meta.getLastIncludedTerm());
             }
             Path snapshot = Path.of(writer.getPath());
@@ -131,8 +131,8 @@ public final class SnapshotFiles {
     }
 
     /**
-     * Makes all files durable and takes their checksums. A file that the previous snapshot shares with this one (a hard
-     * link) was written down then: its checksum still is that of what was meant.
+     * Fsyncs and checksums all files. A hard link shared with the previous snapshot keeps its recorded checksum, which
+     * describes the original content.
      */
     private Map<String, SnapshotManifest.Content> writeDown(Path snapshot) throws IOException {
         Map<Object, SnapshotManifest.Content> known = previous();
@@ -186,19 +186,19 @@ public final class SnapshotFiles {
         try {
             return SnapshotManifest.read(snapshot).files();
         } catch (IOException damaged) {
-            // The one that is being taken will replace it.
+            // The new snapshot will replace it.
             log.warn("the manifest of the last snapshot cannot be read: all files are read", damaged);
             return Map.of();
         }
     }
 
-    /** Tells hard links of one file: they have the same. */
+    /** A key that is equal for hard links to the same file. */
     private static Object keyOf(Path file) throws IOException {
         Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
         return Objects.requireNonNullElse(key, file);
     }
 
-    /** What the member is to load when it starts; null if there is nothing. */
+    /** The reader to load at start-up; null if there is nothing to load. */
     public @Nullable SnapshotReader atStart(@Nullable SnapshotReader newest) {
         return AppliedStateSnapshotReader.orSnapshot(newest, machine, fatal);
     }
@@ -228,8 +228,8 @@ public final class SnapshotFiles {
     }
 
     /**
-     * Writes jraft's own file in the newest snapshot anew, before jraft reads it to send the snapshot: jraft checks nothing, and a
-     * leader for whom it makes no sense would stop. Any thread.
+     * Rewrites the latest snapshot's metadata file before jraft reads it to send the snapshot. jraft does not verify
+     * the file, and an unparsable one would stop the leader. Thread-safe.
      */
     public void renewMeta() {
         synchronized (renewing) {
@@ -243,12 +243,12 @@ public final class SnapshotFiles {
                     writeMeta(snapshot, meta);
                 }
             } catch (IOException e) {
-                log.warn("jraft's own file stays as it is in {}", snapshot, e);
+                log.warn("cannot rewrite the snapshot metadata in {}", snapshot, e);
             }
         }
     }
 
-    /** Writes jraft's own file in a snapshot that is complete but for it. */
+    /** Completes a snapshot by writing jraft's metadata file. */
     public static void writeMeta(Path snapshot, SnapshotMeta meta) throws IOException {
         LocalSnapshotMetaTable table = new LocalSnapshotMetaTable(new RaftOptions());
         table.setMeta(meta);

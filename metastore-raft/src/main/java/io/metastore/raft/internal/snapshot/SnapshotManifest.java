@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * What a snapshot is made of, kept in a file of its own beside the state: nothing is loaded that does not match it.
+ * Lists the files of a snapshot, which is loaded only if it matches.
  *
- * @param files by name, relative to the snapshot, with / between its parts
+ * @param files by name, relative to the snapshot, with / as separator
  */
 public record SnapshotManifest(long index, long term, Map<String, Content> files) {
 
@@ -93,7 +93,7 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
         }
     }
 
-    /** Reads the manifest of {@code snapshot}; it must be whole. */
+    /** Reads and verifies the manifest of {@code snapshot}. */
     public static SnapshotManifest read(Path snapshot) throws IOException {
         Path file = snapshot.resolve(FILE_NAME);
         return parse(Files.readAllBytes(file), file.toString());
@@ -135,7 +135,7 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
         return (int) crc.getValue();
     }
 
-    /** Checks that all files are there with their length; with {@code content}, their bytes too. */
+    /** Checks the presence and length of each file; with {@code content}, also its checksum. */
     void verify(Path snapshot, Path part, boolean content) throws IOException {
         for (var entry : files.entrySet()) {
             Path file = snapshot.resolve(entry.getKey());

@@ -4,13 +4,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How fast snapshots leave this member, to all others together: when the next chunk may be sent. Any thread.
- *
- * <p>A member that is brought up to date waits; the puts that the same disk and network serve meanwhile should not.
+ * Limits the total rate of outgoing snapshots, so that a recovering follower does not starve writes of disk and network
+ * bandwidth. Thread-safe.
  */
 public final class SnapshotRateLimiter {
 
-    /** No time at all: the row is too long. */
+    /** Returned instead of a delay when the queue is full. */
     public static final long FULL = -1;
 
     private static final double NANOS_PER_SECOND = 1e9;
@@ -31,8 +30,8 @@ public final class SnapshotRateLimiter {
     }
 
     /**
-     * Takes a place in the row for a chunk of {@code bytes}, and answers how many nanoseconds it has to wait; {@link #FULL}, and
-     * no place, if that is so long that whoever asked would give up: what waits is in memory.
+     * Reserves bandwidth for {@code bytes} and returns the delay in nanoseconds. Returns {@link #FULL} without
+     * reserving if the request would time out, because queued chunks hold memory.
      */
     public synchronized long reserve(long bytes) {
         long now = nanoTime.getAsLong();

@@ -12,10 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Has jraft take snapshots, which takes none where it sees nothing new. The snapshot thread. */
+/** Requests snapshots from jraft, which skips them if it sees no new entries. Runs on the snapshot thread. */
 public final class SnapshotTaker {
 
-    /** What is applied while the state is prepared is prepared too: each time that is less, and takes less long. */
+    /** Repeats preparation for entries applied in the meantime; each pass is shorter. */
     private static final int MOST_PREPARATIONS = 3;
 
     private static final long APPLIED_POLL_NANOS = 100_000;
@@ -23,24 +23,24 @@ public final class SnapshotTaker {
 
     private final NodeImpl node;
     private final ReplicatedStateMachine machine;
-    private final NodeStatus standing;
+    private final NodeStatus nodeStatus;
     private final FatalErrors fatal;
 
-    public SnapshotTaker(NodeImpl node, ReplicatedStateMachine machine, NodeStatus standing, FatalErrors fatal) {
+    public SnapshotTaker(NodeImpl node, ReplicatedStateMachine machine, NodeStatus nodeStatus, FatalErrors fatal) {
         this.node = node;
         this.machine = machine;
-        this.standing = standing;
+        this.nodeStatus = nodeStatus;
         this.fatal = fatal;
     }
 
-    /** Of all that is applied by now. */
+    /** Takes a snapshot of everything applied so far. */
     public void take(Closure done) {
         if (!prepareSave()) {
             done.run(new Status(RaftError.ESTATEMACHINE, "the state cannot be saved"));
             return;
         }
-        // The state machine has answered a moment before jraft counts the entry as applied; until then jraft might take
-        // the last snapshot for new enough.
+        // The state machine responds just before jraft advances its applied index. Until then jraft could consider the
+        // last snapshot current.
         var unused = awaitApplied(machine.appliedIndex());
         node.snapshot(done);
     }
@@ -54,7 +54,7 @@ public final class SnapshotTaker {
             }
             return true;
         } catch (RuntimeException e) {
-            if (!standing.isClosing()) {
+            if (!nodeStatus.isClosing()) {
                 fatal.report("snapshot cannot be prepared", e);
             }
             return false;
@@ -65,7 +65,7 @@ public final class SnapshotTaker {
     private boolean awaitApplied(long index) {
         long deadline = System.nanoTime() + APPLIED_NANOS;
         while (node.getLastAppliedLogIndex() < index) {
-            if (standing.hasStopped() || System.nanoTime() - deadline >= 0) {
+            if (nodeStatus.hasStopped() || System.nanoTime() - deadline >= 0) {
                 return false;
             }
             LockSupport.parkNanos(APPLIED_POLL_NANOS);
@@ -74,20 +74,20 @@ public final class SnapshotTaker {
     }
 
     /**
-     * What can be done about a damaged snapshot.
+     * Recovery actions for a corrupt snapshot.
      *
-     * @param request has a snapshot taken, as soon as one that is under way is done
-     * @param handOver has another member lead
+     * @param request takes a snapshot after any running one
+     * @param handOver transfers leadership
      */
     public SnapshotCheck.Remedy remedy(Runnable request, Runnable handOver) {
         return new SnapshotCheck.Remedy() {
 
             @Override
             public void replace() {
-                // There must be something new: an entry more.
+                // jraft needs a new entry to take another snapshot.
                 long next = node.getLastAppliedLogIndex() + 1;
                 node.apply(new Task(
-                        ByteBuffer.allocate(0), null, standing.leadership().term()));
+                        ByteBuffer.allocate(0), null, nodeStatus.leadership().term()));
                 if (awaitApplied(next)) {
                     request.run();
                 }

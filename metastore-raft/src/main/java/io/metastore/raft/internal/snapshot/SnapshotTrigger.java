@@ -11,14 +11,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has a snapshot taken when enough was applied since the last, or when asked; one at a time. With each the log loses what the
- * one before it holds. So none is taken for the log's sake while a member is brought up to date by one, for he will need what
- * follows it (etcd: server.go, inflightSnapshots), unless the log gets far too long.
+ * Triggers snapshots, one at a time, by applied volume or on request. Each compacts the log up to the previous
+ * snapshot. Automatic snapshots are postponed while a follower receives one, because it will need the entries after it
+ * (etcd: server.go, inflightSnapshots), unless the log grows far too long.
  */
 public final class SnapshotTrigger {
 
-    /** The log may grow to so many times of what it should. */
-    private static final int PATIENCE = 16;
+    /** The factor by which the log may exceed its thresholds during a snapshot transfer. */
+    private static final int MAX_OVERRUN_FACTOR = 16;
 
     private final Executor executor;
     private final Consumer<Closure> take;
@@ -36,9 +36,9 @@ public final class SnapshotTrigger {
     private @Nullable CompletableFuture<Void> following;
 
     /**
-     * As below, for a state that the last snapshot holds all of.
+     * For a state that the last snapshot fully covers.
      *
-     * @param sending whether some member gets a snapshot at the moment
+     * @param sending whether a follower is receiving a snapshot
      */
     SnapshotTrigger(
             Executor executor, Consumer<Closure> take, long everyEntries, long everyBytes, BooleanSupplier sending) {
@@ -46,7 +46,7 @@ public final class SnapshotTrigger {
     }
 
     /**
-     * Counts on from what was applied before the member last stopped: else the log of one that is often restarted would only grow.
+     * Resumes the counts from before the restart; otherwise frequent restarts would prevent log compaction.
      *
      * @param entries applied since the last snapshot, and {@code bytes} of them
      */
@@ -71,8 +71,8 @@ public final class SnapshotTrigger {
     public void applied(int moreEntries, long moreBytes) {
         entries += moreEntries;
         bytes += moreBytes;
-        // None for what the state held already: raft is only starting when it is told of that.
-        if (moreEntries > 0 && isDue(1) && (!sending.getAsBoolean() || isDue(PATIENCE))) {
+        // Previously applied entries are reported during start-up and must not trigger a snapshot.
+        if (moreEntries > 0 && isDue(1) && (!sending.getAsBoolean() || isDue(MAX_OVERRUN_FACTOR))) {
             entries = 0;
             bytes = 0;
             var unused = request();
@@ -83,7 +83,7 @@ public final class SnapshotTrigger {
         return (everyEntries > 0 && entries >= times * everyEntries) || (everyBytes > 0 && bytes >= times * everyBytes);
     }
 
-    /** Done when a snapshot is durable that was begun after this call. */
+    /** Completes when a snapshot started after this call is durable. */
     public CompletableFuture<Void> request() {
         synchronized (lock) {
             if (running != null) {

@@ -11,7 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Where a member keeps what, and how files and directories reach the device. */
+/** The layout of the Raft directory, and fsync helpers. */
 public final class Directories {
 
     private static final FileAttribute<?>[] PRIVATE =
@@ -39,14 +39,14 @@ public final class Directories {
         return dir.resolve("snapshot");
     }
 
-    /** Brings to the device what a directory holds. */
+    /** Fsyncs a directory. */
     interface Device {
         void force(Path directory) throws IOException;
     }
 
     /**
-     * Makes a member's directories where they are missing, and forces all of them: whoever gave a file its name there may have
-     * been killed before that was durable, and the member is going to rely on it.
+     * Creates missing directories and fsyncs all of them: the previous process may have been killed before a directory
+     * entry was durable.
      */
     public static void create(Path dir) throws IOException {
         create(dir, Directories::force);
@@ -55,7 +55,8 @@ public final class Directories {
     static void create(Path dir, Device device) throws IOException {
         boolean isNew = !Files.exists(dir);
         for (Path each : new Path[] {dir, log(dir), meta(dir), snapshot(dir)}) {
-            if (!Files.isDirectory(each)) { // the log may be a link to one, which Java before 17.0.14 would refuse
+            if (!Files.isDirectory(
+                    each)) { // the log may be a symlink to a directory, which Java before 17.0.14 would refuse
                 Files.createDirectories(each, PRIVATE);
             }
         }
@@ -68,7 +69,7 @@ public final class Directories {
         }
     }
 
-    /** Forces {@code root} and the directories below it, the lowest first. */
+    /** Fsyncs {@code root} and its subdirectories, deepest first. */
     public static void forceAll(Path root) throws IOException {
         Deque<Path> directories = new ArrayDeque<>();
         try (var all = Files.walk(root)) {
@@ -79,7 +80,7 @@ public final class Directories {
         }
     }
 
-    /** Forces a file or a directory. */
+    /** Fsyncs a file or a directory. */
     public static void force(Path path) throws IOException {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             channel.force(true);

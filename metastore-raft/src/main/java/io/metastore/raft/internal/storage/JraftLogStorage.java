@@ -24,14 +24,13 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * jraft's view of the {@link SegmentedLog}. Any failure is fatal, never retried.
+ * Adapts {@link SegmentedLog} to jraft. Any failure is fatal and never retried.
  *
- * <p>Also knows, as the first, which configuration the log holds: before jraft acts on an entry that makes another
- * member a voter, this has seen it.
+ * <p>Also tracks the configurations in the log. It sees an entry that adds a voter before jraft acts on it.
  */
 public final class JraftLogStorage implements LogStorage {
 
-    /** What jraft itself encoded: entries that are not plain data. */
+    /** Record kind for non-data entries, which jraft encodes. */
     private static final byte CONFIGURATION = 1;
 
     private static final byte OTHER = 2;
@@ -45,7 +44,7 @@ public final class JraftLogStorage implements LogStorage {
 
     private volatile boolean soleVoter;
 
-    /** Those that are durable in the log, oldest first. */
+    /** Configurations that are durable in the log, oldest first. */
     private volatile List<ConfigurationEntry> configurations = List.of();
 
     public JraftLogStorage(SegmentedLog log, PeerId self, FatalErrors fatal) {
@@ -54,29 +53,29 @@ public final class JraftLogStorage implements LogStorage {
         this.fatal = fatal;
     }
 
-    /** Whether the newest configuration in the log is this member alone, with no change of it under way. */
+    /** Whether the newest configuration in the log is this member alone, with no change of it in flight. */
     public boolean isSoleVoter() {
         return soleVoter;
     }
 
     /**
-     * Whether a member is in the last configuration that is agreed on, or in one after it: until that is agreed on too,
-     * another leader may go back to the one before.
+     * Whether a member is in the last committed configuration or a later one. A new leader can revert an uncommitted
+     * configuration.
      *
-     * @param agreed index of the last entry that is known to be agreed on
+     * @param committed the commit index
      */
-    public boolean isInUse(PeerId member, long agreed) {
+    public boolean isInUse(PeerId member, long committed) {
         List<ConfigurationEntry> known = configurations;
         for (int i = known.size() - 1; i >= 0; i--) {
             ConfigurationEntry each = known.get(i);
             if (each.contains(member) || each.containsLearner(member)) {
                 return true;
             }
-            if (each.getId().getIndex() <= agreed) {
+            if (each.getId().getIndex() <= committed) {
                 return false;
             }
         }
-        return !known.isEmpty(); // the one before these is in no log any more, and may have had anybody
+        return !known.isEmpty(); // the previous configuration is compacted and may have included any member
     }
 
     @Override
@@ -168,7 +167,7 @@ public final class JraftLogStorage implements LogStorage {
             }
             log.append(entries.get(0).getId().getIndex(), records);
             if (soleVoter) {
-                recent.clear(); // there is nobody to send them to, but for learners
+                recent.clear(); // only learners could need these entries
             } else {
                 entries.forEach(recent::add);
             }
@@ -187,7 +186,7 @@ public final class JraftLogStorage implements LogStorage {
     public boolean truncatePrefix(long firstIndexKept) {
         recent.dropBefore(firstIndexKept);
         keepConfigurations(index -> index >= firstIndexKept);
-        return change("cut at its start", () -> log.truncatePrefix(firstIndexKept));
+        return change("truncated at its start", () -> log.truncatePrefix(firstIndexKept));
     }
 
     @Override
@@ -195,7 +194,7 @@ public final class JraftLogStorage implements LogStorage {
         soleVoter = false;
         recent.dropAfter(lastIndexKept);
         keepConfigurations(index -> index <= lastIndexKept);
-        return change("cut at its end", () -> log.truncateSuffix(lastIndexKept));
+        return change("truncated at its end", () -> log.truncateSuffix(lastIndexKept));
     }
 
     @Override
@@ -226,11 +225,11 @@ public final class JraftLogStorage implements LogStorage {
         }
     }
 
-    /** The log is closed by who opened it. */
+    /** The owner closes the log. */
     @Override
     public void shutdown() {}
 
-    /** As the log holds it. */
+    /** Converts an entry to its stored form. */
     public static LogRecord encode(LogEntry entry) {
         long checksum = entry.hasChecksum() ? entry.getChecksum() : 0;
         long term = entry.getId().getTerm();

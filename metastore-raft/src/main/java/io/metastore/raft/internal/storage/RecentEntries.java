@@ -5,15 +5,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest entries of the log, as they were appended. jraft forgets an entry when it is applied here, and then asks for it again:
- * for its term with the next one that it sends or takes, and for all of it where another member is a little behind. Any thread.
+ * Caches the latest log entries. jraft evicts an entry on apply, but then needs its term for the next AppendEntries,
+ * and its data for slightly lagging followers. Thread-safe.
  */
 public final class RecentEntries {
 
     /** A power of two. */
     public static final int MAX_ENTRIES = 256;
 
-    /** Of their data; the newest entry is kept whatever its size. What stays for long costs the collector. */
+    /** Payload limit; the latest entry is kept regardless of size. Long-lived entries increase GC cost. */
     static final int MAX_BYTES = 1 << 20;
 
     // All under the lock.
@@ -22,7 +22,7 @@ public final class RecentEntries {
     private long last;
     private long bytes;
 
-    /** Adds the entry that follows the last one, or begins anew with it. */
+    /** Adds an entry, first clearing the cache if it is not consecutive. */
     synchronized void add(LogEntry entry) {
         long index = entry.getId().getIndex();
         if (index != last + 1) {
@@ -38,7 +38,7 @@ public final class RecentEntries {
         last = index;
     }
 
-    /** Null if it is not here. */
+    /** Null on a cache miss. */
     synchronized @Nullable LogEntry get(long index) {
         return index < first || index > last ? null : ring[slot(index)];
     }

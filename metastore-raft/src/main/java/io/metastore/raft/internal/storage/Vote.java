@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member must not forget: its term, and whom it voted for in it. One line of text with a checksum; a new one
- * takes the place of the old whole, and is on the device before anyone is told.
+ * Raft's persistent term and vote. Stored as one checksummed line, replaced atomically and fsynced before any response.
  *
- * @param votedFor jraft's name of a member
+ * @param votedFor a jraft peer ID
  */
 public record Vote(long term, String votedFor) {
 
@@ -27,7 +26,7 @@ public record Vote(long term, String votedFor) {
 
     private static final String FILE_NAME = "vote";
     private static final String NEXT_FILE_NAME = "vote.tmp";
-    /** More than any vote has. */
+    /** An upper bound on the file size. */
     private static final int ROOM_BYTES = 512;
 
     /** Whether this member has had a term. */
@@ -80,7 +79,7 @@ public record Vote(long term, String votedFor) {
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
-            channel.truncate(bytes.position()); // not before: that would give the room away
+            channel.truncate(bytes.position()); // only after the write, to keep the preallocated space
             if (fsync) {
                 channel.force(true);
             }
@@ -92,14 +91,14 @@ public record Vote(long term, String votedFor) {
         takeRoom(dir);
     }
 
-    /** Takes the room for the next vote: an election may come when the disk is full. */
+    /** Preallocates the next vote file, because an election can happen while the disk is full. */
     static void takeRoom(Path dir) {
         Path next = dir.resolve(NEXT_FILE_NAME);
         try {
-            Files.deleteIfExists(next); // what a crash left there is not written over
+            Files.deleteIfExists(next); // do not overwrite a file left by a crash
             Files.write(next, new byte[ROOM_BYTES]);
         } catch (IOException none) {
-            log.warn("there is no room for the next vote in {}", dir, none);
+            log.warn("cannot preallocate the next vote file in {}", dir, none);
         }
     }
 

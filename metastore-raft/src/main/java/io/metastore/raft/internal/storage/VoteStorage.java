@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** jraft's view of the {@link Vote}; called under the lock of its node. A vote that cannot be kept is fatal. */
+/** Adapts {@link Vote} to jraft; called under the node lock. Failure to persist a vote is fatal. */
 public final class VoteStorage implements RaftMetaStorage {
 
     private final Path dir;
@@ -75,9 +75,9 @@ public final class VoteStorage implements RaftMetaStorage {
             new Vote(newTerm, peer.toString()).write(dir, fsync);
             return true;
         } catch (IOException e) {
-            // What is on the device now, nobody knows.
+            // The state on disk is now unknown.
             failed = true;
-            fatal.report(String.format(Locale.ROOT, "the vote of term %d cannot be kept", newTerm), e);
+            fatal.report(String.format(Locale.ROOT, "the vote of term %d cannot be persisted", newTerm), e);
             return false;
         }
     }

@@ -11,12 +11,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What jraft loads at the start of a member whose state is ahead of its newest snapshot. With that snapshot, jraft would read all
- * entries since from the log, hundreds of MiB perhaps, and offer them, only to have each skipped.
+ * Lets jraft start from the applied state when it is ahead of the latest snapshot. Otherwise jraft would replay all
+ * entries since the snapshot, possibly hundreds of MiB, only to have them skipped.
  *
- * <p>jraft asks twice what it loads: on the thread that starts the member, to know what the log must reach back to, and on the
- * apply thread, to go on behind it. The one is told of the snapshot, the other of the state. Any other
- * sequence of calls fails the start, because jraft could otherwise skip or discard entries.
+ * <p>jraft reads the metadata twice. The starting thread decides how much log to keep and gets the snapshot's. The
+ * apply thread decides where to resume and gets the state's. Any other sequence of calls fails the start, because jraft
+ * could otherwise skip or discard entries.
  */
 public final class AppliedStateSnapshotReader extends SnapshotReader {
 
@@ -104,7 +104,7 @@ public final class AppliedStateSnapshotReader extends SnapshotReader {
         }
     }
 
-    // Who sends a snapshot asks what follows, and this is none.
+    // The remaining methods serve snapshot transfers, which never use this reader.
 
     @Override
     public String getPath() {

@@ -5,23 +5,23 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * On the leader: tells the others soon what is agreed on. jraft says it with the next entries or the next heartbeat, which is
- * late for a member that has a client waiting for its own apply.
+ * Sends the commit index to followers promptly. jraft sends it only with the next entries or heartbeat, which delays
+ * clients that wait for a follower to apply.
  *
- * <p>Where nobody waits, an entry has a moment in which those that follow it say so. As long as they do, no heartbeats are
- * sent: on a small machine they would hold up the very writes that follow each other. At most one round is under way.
+ * <p>If no client is waiting, a short delay lets later entries carry the index instead: on a small machine, extra
+ * heartbeats slow down consecutive writes. At most one round is in flight.
  *
- * <p>jraft tells a member of no more than it is known to have. One that takes an entry after the others had agreed on it is
- * told when it has answered.
+ * <p>jraft caps the commit index at the follower's match index, so a follower that acknowledges an entry after its
+ * commit is notified then.
  */
 public final class CommitIndexBroadcaster {
 
-    private static final long MOMENT_MICROS = 3000;
+    private static final long DELAY_MICROS = 3000;
 
-    /** What sends. */
+    /** Sends the heartbeats. */
     public interface Source {
 
-        /** Whether there is anybody who can be told that the entry at {@code index} is agreed on, and has not been. */
+        /** Whether a follower has the entry at {@code index} but was not notified of its commit. */
         boolean isDue(long index);
 
         /** Sends to all; {@code done} is run once, on any thread, perhaps at once. */
@@ -33,19 +33,19 @@ public final class CommitIndexBroadcaster {
     private final Object lock = new Object();
 
     // ---- under the lock
-    /** The last entry that is agreed on. */
-    private long agreed;
+    /** The commit index. */
+    private long commitIndex;
 
-    /** The last entry that another member has a client waiting for. */
+    /** The last entry for which a follower's client is waiting. */
     private long awaited;
 
-    /** The last entry whose moment is over when the timer next looks. */
-    private long looksFor;
+    /** The last entry whose delay expires at the next tick. */
+    private long dueAtNextTick;
 
-    /** Whether the timer is going to look. */
-    private boolean looking;
+    /** Whether a tick is scheduled. */
+    private boolean tickScheduled;
 
-    /** Whether a round is under way, or about to begin. */
+    /** Whether a round is in flight, or about to begin. */
     private boolean asking;
 
     /** Whether another one is due after it. */
@@ -57,14 +57,14 @@ public final class CommitIndexBroadcaster {
     }
 
     /**
-     * Apply thread.
+     * Called on the apply thread.
      *
-     * @param index of the last entry that is agreed on
-     * @param isAwaited whether another member has a client waiting: then nothing is waited for
+     * @param index the commit index
+     * @param isAwaited whether a follower's client is waiting, which skips the delay
      */
     public void committed(long index, boolean isAwaited) {
         synchronized (lock) {
-            agreed = index;
+            commitIndex = index;
             if (isAwaited) {
                 awaited = index;
             }
@@ -73,15 +73,15 @@ public final class CommitIndexBroadcaster {
     }
 
     /**
-     * Another member has taken entries. Any thread.
+     * A follower acknowledged entries. Thread-safe.
      *
-     * @param index of the last one
-     * @param known the last entry that the member knows to be agreed on
+     * @param index its match index
+     * @param known the commit index that it was sent
      */
     public void taken(long index, long known) {
         synchronized (lock) {
-            // What is not agreed on yet is told when it is.
-            if (known < index && index <= agreed) {
+            // Uncommitted entries are announced when they commit.
+            if (known < index && index <= commitIndex) {
                 tell(known < awaited && awaited <= index);
             }
         }
@@ -89,7 +89,7 @@ public final class CommitIndexBroadcaster {
 
     private void tell(boolean now) {
         if (!now) {
-            lookLater();
+            scheduleTick();
         } else if (asking) {
             again = true;
         } else {
@@ -98,24 +98,24 @@ public final class CommitIndexBroadcaster {
         }
     }
 
-    private void lookLater() {
-        if (!looking) {
-            looking = true;
-            looksFor = agreed;
-            later(this::look, MOMENT_MICROS);
+    private void scheduleTick() {
+        if (!tickScheduled) {
+            tickScheduled = true;
+            dueAtNextTick = commitIndex;
+            later(this::tick, DELAY_MICROS);
         }
     }
 
-    private void look() {
+    private void tick() {
         long index;
         synchronized (lock) {
-            index = looksFor;
-            looking = false; // before the source is asked: it may miss what happens meanwhile
+            index = dueAtNextTick;
+            tickScheduled = false; // before querying the source, which can miss concurrent updates
         }
         boolean due = source.isDue(index);
         synchronized (lock) {
-            if (agreed > index) {
-                lookLater();
+            if (commitIndex > index) {
+                scheduleTick();
             }
             if (!due) {
                 return;
@@ -132,7 +132,7 @@ public final class CommitIndexBroadcaster {
     private void send() {
         long index;
         synchronized (lock) {
-            index = agreed;
+            index = commitIndex;
         }
         if (source.isDue(index)) {
             source.send(this::sent);
@@ -156,7 +156,7 @@ public final class CommitIndexBroadcaster {
         try {
             var unused = timer.schedule(task, micros, TimeUnit.MICROSECONDS);
         } catch (RejectedExecutionException closing) {
-            // Nobody is told anything any more.
+            // Stops all notifications.
         }
     }
 }

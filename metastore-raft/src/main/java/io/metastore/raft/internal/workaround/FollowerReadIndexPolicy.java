@@ -9,13 +9,13 @@ import io.metastore.raft.internal.runtime.PeerProgress;
 import java.util.List;
 
 /**
- * On the leader: spares a follower's read its round of heartbeats where the two are a majority of the voters.
+ * Skips the heartbeat round for a follower's ReadIndex when leader and follower form a quorum.
  *
- * <p>The round shows that nobody else was elected before the read began (Ongaro's thesis, 6.4). The follower's question shows
- * the same: it leaves after the read has begun, and goes to the leader of the follower's term alone, whom a member forgets
- * before it votes in a later one. So neither of the two had voted for a successor, and without them there is none. No clock
- * has a part in this. Like jraft's own round it counts the newest configuration alone, which holds while voters change one at
- * a time.
+ * <p>The round proves that no new leader was elected before the read began (Ongaro's thesis, 6.4). The follower's
+ * request proves the same: it is sent after the read began, and only to the leader of the follower's term, which a
+ * member forgets before voting in a later term. So neither had voted for a successor, and none can win without them.
+ * This does not depend on clocks. Like jraft's round it considers only the latest configuration, which is safe while
+ * voters change one at a time.
  */
 public final class FollowerReadIndexPolicy {
 
@@ -30,9 +30,9 @@ public final class FollowerReadIndexPolicy {
     }
 
     /**
-     * The request of another member, as jraft is to take it. Reading by lease is jraft's only way to answer with its commit index
-     * and no round; it still looks whether it leads and has committed an entry of its term. Its lease is not safe, and can
-     * only add a round here. What the request itself asks for does not count: a former leader passes it on as it had decided.
+     * Sets the read mode of a follower's request. Lease mode is jraft's only way to return the commit index without a
+     * round; it still checks that it is the leader and has committed an entry of its term. Its lease is unsafe, but
+     * here can only add a round. The incoming mode is ignored, because a former leader forwards its own choice.
      */
     public ReadIndexRequest decide(ReadIndexRequest request) {
         PeerId asker = new PeerId();
@@ -51,7 +51,7 @@ public final class FollowerReadIndexPolicy {
                 && voters.contains(asker);
     }
 
-    /** While entries are under way the round has a second use: it tells the follower that those it waits for are agreed on. */
+    /** While entries are in flight, the round also sends the follower the commit index that it waits for. */
     private boolean knowsAll(PeerId follower) {
         try {
             return progress.wasTold(PeerIds.memberId(follower), node.getLastLogIndex());

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other members say to the snapshots that this one sends them as leader. jraft sends the next when it hears that one was not
- * taken; so from the second time on it hears of it later and later. Any thread.
+ * Backs off after failed InstallSnapshot requests. jraft retries as soon as it sees a failure, so repeated failures are
+ * delivered with increasing delay. Thread-safe.
  */
 public final class InstallSnapshotBackoff {
 
@@ -25,21 +25,19 @@ public final class InstallSnapshotBackoff {
     private final ScheduledExecutorService timer;
     private final Runnable onDamage;
 
-    /** How often one after the other a member has not taken a snapshot. */
+    /** Consecutive failures per follower. */
     private final Map<Long, Integer> refusals = new ConcurrentHashMap<>();
 
-    /**
-     * @param onDamage told, on any thread, when a member says that the snapshot is not as it was written
-     */
+    /** @param onDamage called, on any thread, when a follower reports a corrupt snapshot */
     public InstallSnapshotBackoff(ScheduledExecutorService timer, Runnable onDamage) {
         this.timer = timer;
         this.onDamage = onDamage;
     }
 
     /**
-     * Runs {@code tell}, now or later.
+     * Runs {@code tell}, now or after a delay.
      *
-     * @param answer null if there was none: then nothing is known of the member but that it is away
+     * @param answer null if the follower did not respond, which only shows that it is unreachable
      */
     public void answered(long member, @Nullable Message answer, Runnable tell) {
         if (!(answer instanceof InstallSnapshotResponse response)) {
@@ -62,7 +60,7 @@ public final class InstallSnapshotBackoff {
         try {
             var unused = timer.schedule(tell, pause, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            // The member is closing; nobody waits.
+            // The member is closing; no caller waits.
         }
     }
 

@@ -33,7 +33,7 @@ public final class JraftInternals {
         return new IllegalStateException("this version of jraft-core is not supported: " + cause, cause);
     }
 
-    /** jraft tells a probe from a heartbeat by data that is there and empty. */
+    /** jraft distinguishes a probe from a heartbeat by a data field that is present but empty. */
     public static boolean isHeartbeat(RpcRequests.AppendEntriesRequest append) {
         return append.getEntriesCount() == 0 && !append.hasData();
     }

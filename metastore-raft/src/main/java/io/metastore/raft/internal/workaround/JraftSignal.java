@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leaves SIGUSR2 to who has it. jraft takes it when its node's class is initialized, to write files about itself into the working
- * directory, and has no switch for that. But the JVM stops threads by it: the flight recorder would get no samples, and each of its
- * attempts would be three more files.
+ * Preserves the SIGUSR2 handler. jraft unconditionally replaces it when its node class is initialized, to dump
+ * diagnostics into the working directory. The JVM suspends threads with this signal, so Flight Recorder would get no
+ * samples and each attempt would write three files.
  */
 public final class JraftSignal {
     private static final Logger log = LoggerFactory.getLogger(JraftSignal.class);
@@ -19,12 +19,12 @@ public final class JraftSignal {
     /** To be called before jraft's node is first used. */
     public static void leaveAlone() {
         try {
-            // By their names: of any other use the compiler warns, and cannot be told not to.
+            // Uses reflection, because direct use causes a compiler warning that cannot be suppressed.
             Class<?> signals = Class.forName("sun.misc.Signal");
             Class<?> handlers = Class.forName("sun.misc.SignalHandler");
             Method handle = signals.getMethod("handle", signals, handlers);
             Object signal = signals.getConstructor(String.class).newInstance("USR2");
-            // A handler is known only by replacing it.
+            // The only way to read a handler is to replace it.
             Object before =
                     handle.invoke(null, signal, handlers.getField("SIG_IGN").get(null));
             try {

@@ -3,8 +3,8 @@ package io.metastore.raft.internal.workaround;
 import java.util.List;
 
 /**
- * Lets the threads that jraft shares among all members of a JVM end, a minute after no member needs them. jraft reads this from
- * system properties when it is loaded, and never looks again; what the user has set stays.
+ * Lets jraft's JVM-wide threads exit after a minute of idleness. jraft reads these system properties once, at class
+ * loading. Values set by the user are kept.
  */
 public final class JraftThreads {
 

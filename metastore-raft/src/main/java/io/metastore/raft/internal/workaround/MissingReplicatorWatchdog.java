@@ -12,28 +12,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has another member lead where jraft has forgotten to call one. As leader it calls whom it could reach when it was elected, and the
- * others as soon as they are there. But when it begins to hand over the lead it forgets these; and if that comes to nothing, they
- * would be without a leader for as long as it leads.
+ * Transfers leadership when a reachable follower has no replicator. jraft retries the followers that were unreachable
+ * at election, but forgets them when a leadership transfer starts. If that transfer fails, they hear nothing for the
+ * rest of the term.
  */
 public final class MissingReplicatorWatchdog implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(MissingReplicatorWatchdog.class);
 
-    /** In election timeouts. Whom jraft has not forgotten it calls within one. */
-    private static final int PATIENCE = 4;
+    /** In election timeouts. jraft normally retries within one. */
+    private static final int TIMEOUT_TICKS = 4;
 
     private final NodeImpl node;
     private final PeerProgress progress;
     private final Runnable handOver;
     private final Executor executor;
 
-    /** For how many election timeouts somebody has been there who was not called. */
-    private int looks;
+    /** Election timeouts for which a reachable follower has not been contacted. */
+    private int ticks;
 
     /**
-     * @param handOver has another member lead, which then calls all
-     * @param executor may wait for raft's lock
+     * @param handOver transfers leadership; the new leader contacts all followers
+     * @param executor may block on the node lock
      */
     public MissingReplicatorWatchdog(NodeImpl node, PeerProgress progress, Runnable handOver, Executor executor) {
         this.node = node;
@@ -42,19 +42,19 @@ public final class MissingReplicatorWatchdog implements Runnable {
         this.executor = executor;
     }
 
-    /** Once in an election timeout. The timer thread. */
+    /** Called once per election timeout on the timer thread. */
     @Override
     public void run() {
-        List<String> forgotten = node.isLeader(false) ? thereBut(progress.takeCalled()) : List.of();
-        looks = forgotten.isEmpty() ? 0 : looks + 1;
-        if (looks == PATIENCE) {
-            looks = 0;
-            log.warn("members are there and not called, another is to lead members={}", forgotten);
+        List<String> missing = node.isLeader(false) ? thereBut(progress.takeCalled()) : List.of();
+        ticks = missing.isEmpty() ? 0 : ticks + 1;
+        if (ticks == TIMEOUT_TICKS) {
+            ticks = 0;
+            log.warn("reachable followers have no replicator, transferring leadership members={}", missing);
             executor.execute(handOver);
         }
     }
 
-    /** Those of the others that can be reached and are not among {@code called}. */
+    /** The reachable peers that are not in {@code called}. */
     private List<String> thereBut(Set<Long> called) {
         RaftMembers members = PeerIds.members(node.getCurrentConf());
         long self = PeerIds.memberId(node.getServerId());

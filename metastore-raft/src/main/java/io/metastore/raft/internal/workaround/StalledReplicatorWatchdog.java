@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a leader go on where jraft has ceased to bring a member up to date. A replicator always waits for something: an answer, the
- * end of a pause, or new entries. But if it hears that a probe was refused after it has begun to send a snapshot, it gives that
- * snapshot up, and sends no other as it believes one to be on its way (jraft 1.4.1, {@code Replicator.onAppendEntriesReturned}).
- * Its heartbeats go on, so nobody else notices.
+ * Restarts a stalled jraft replicator. A healthy one always waits for a response, a timer or new entries. If a probe
+ * rejection arrives after a snapshot transfer has started, it abandons the snapshot but still considers it in flight
+ * (jraft 1.4.1, {@code Replicator.onAppendEntriesReturned}). Heartbeats continue, which hides the stall.
  *
- * <p>This reaches into jraft, which shows none of it. The transport cannot keep the refusal back: it may be waiting for the
- * replicator's lock by then. Nor does it help to hand over the lead where that member is needed for a majority.
+ * <p>This uses reflection, because jraft does not expose the state. The transport cannot withhold the rejection, which
+ * may already be waiting for the replicator's lock. Transferring leadership does not help if the quorum needs that
+ * follower.
  */
 public final class StalledReplicatorWatchdog implements Runnable {
 
@@ -42,7 +42,7 @@ public final class StalledReplicatorWatchdog implements Runnable {
     /**
      * @param node initialized
      * @param executor may wait for a replicator's lock
-     * @throws IllegalStateException with a jraft that is built otherwise
+     * @throws IllegalStateException if the jraft version is incompatible
      */
     public StalledReplicatorWatchdog(NodeImpl node, Executor executor) {
         this.node = node;
@@ -62,7 +62,7 @@ public final class StalledReplicatorWatchdog implements Runnable {
         }
     }
 
-    /** Once in an election timeout. The timer thread. */
+    /** Called once per election timeout on the timer thread. */
     @Override
     public void run() {
         if (node.isLeader(false) && !replicators.isEmpty()) {
@@ -73,13 +73,13 @@ public final class StalledReplicatorWatchdog implements Runnable {
     private void resumeIfStalled(ThreadId id) {
         Object replicator = id.lock();
         if (replicator == null) {
-            return; // has ended
+            return; // the replicator has stopped
         }
         boolean locked = true;
         try {
             if (isStalled(replicator)) {
-                log.warn("replication has stalled and begins anew replicator={}", replicator);
-                // As jraft does after a call that has failed: a pause, which gives up the lock, and then a probe.
+                log.warn("replication has stalled and is restarted replicator={}", replicator);
+                // Same as jraft after a failed RPC: pause, which releases the lock, then probe.
                 state.set(replicator, Replicator.State.Probe);
                 locked = false;
                 block.invoke(replicator, System.currentTimeMillis(), RaftError.EAGAIN.getNumber());
@@ -93,7 +93,7 @@ public final class StalledReplicatorWatchdog implements Runnable {
         }
     }
 
-    /** Not by its state alone: a heartbeat that fails changes that, and sends nothing. */
+    /** The state alone is not enough: a failed heartbeat changes it without sending anything. */
     private boolean isStalled(Object replicator) throws IllegalAccessException {
         boolean awaitsAnswer = !((Collection<?>) inflights.get(replicator)).isEmpty();
         boolean pauses = blockTimer.get(replicator) != null;

@@ -101,7 +101,7 @@ public enum Failpoint {
 
     // Members
     RAFT_MEMBERS_TO_BE_CHANGED(
-            ADDS_MEMBER, before("io.metastore.server.cluster.MembershipKeeper", "follow", "changeMembers")),
+            ADDS_MEMBER, before("io.metastore.server.cluster.MembershipKeeper", "tick", "changeMembers")),
     IDENTITY_TO_BE_RENAMED(JOINS, before("io.metastore.server.data.Identity", "write", "move")),
 
     // Maintenance

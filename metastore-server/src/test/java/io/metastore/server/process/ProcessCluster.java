@@ -5,11 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Several members of one cluster, each a process, on loopback. */
 public final class ProcessCluster implements AutoCloseable {
 
     private final List<ProcessMember> members = new ArrayList<>();
+    private final List<ProcessMember> learners = new ArrayList<>();
+    private final Program program;
+    private final Path directory;
 
     public ProcessCluster(Program program, Path directory, int size) {
         this(program, directory, size, ProcessMember::peerPort);
@@ -27,14 +32,39 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     private ProcessCluster(Program program, Path directory, int size, Consumer<ProcessMember> prepare) {
-        List<String> founders = new ArrayList<>();
+        this.program = program;
+        this.directory = directory;
         for (int i = 1; i <= size; i++) {
             ProcessMember member = new ProcessMember(program, directory.resolve("m" + i)).named("m" + i);
             prepare.accept(member);
             members.add(member);
-            founders.add("m%d=%s".formatted(i, member.peerUrl()));
         }
-        members.forEach(member -> member.inCluster(String.join(",", founders), "new"));
+        members.forEach(member -> member.inCluster(initialCluster(), "new"));
+    }
+
+    /** Prepares one more process. The caller adds it to the running cluster as a learner, and starts it. */
+    public ProcessMember newLearner(ToIntFunction<ProcessMember> advertisedPort) {
+        String name = "learner" + (learners.size() + 1);
+        ProcessMember learner = new ProcessMember(program, directory.resolve(name)).named(name);
+        learners.add(learner.advertising(advertisedPort.applyAsInt(learner)));
+        // A member that joins, or is replaced later, must name all others.
+        processes().forEach(member -> member.inCluster(initialCluster(), "existing"));
+        return learner;
+    }
+
+    /** These are not among {@link #members}. */
+    public List<ProcessMember> learners() {
+        return List.copyOf(learners);
+    }
+
+    private Stream<ProcessMember> processes() {
+        return Stream.concat(members.stream(), learners.stream());
+    }
+
+    private String initialCluster() {
+        return processes()
+                .map(member -> member.memberName() + "=" + member.peerUrl())
+                .collect(Collectors.joining(","));
     }
 
     /** Starts all, and waits until all serve. */
@@ -58,9 +88,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        members.stream()
-                .filter(ProcessMember::isAlive)
-                .forEach(ProcessMember::kill); // all, though one may fail to close
-        members.forEach(ProcessMember::close);
+        processes().filter(ProcessMember::isAlive).forEach(ProcessMember::kill); // all, though one may fail to close
+        processes().forEach(ProcessMember::close);
     }
 }

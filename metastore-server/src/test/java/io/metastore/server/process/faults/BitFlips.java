@@ -15,7 +15,11 @@ import java.util.TreeMap;
 final class BitFlips {
 
     /** Bytes of a file that count. */
-    record Range(Path file, long offset, long length) {}
+    record Range(Path file, long offset, long length) {
+        static Range of(Path file) {
+            return new Range(file, 0, file.toFile().length());
+        }
+    }
 
     private final Map<Path, Map<Long, Integer>> masks = new LinkedHashMap<>();
 

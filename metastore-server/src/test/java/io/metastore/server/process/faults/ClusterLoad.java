@@ -171,7 +171,12 @@ final class ClusterLoad implements AutoCloseable {
     }
 
     private void stopClients() {
+        pace.resume();
         clients.values().forEach(same -> same.forEach(LoadClient::stop));
+    }
+
+    Pace pace() {
+        return pace;
     }
 
     Leadership leadership() {

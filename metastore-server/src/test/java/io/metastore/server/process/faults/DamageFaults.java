@@ -13,7 +13,6 @@ import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessMember;
@@ -21,7 +20,6 @@ import io.metastore.server.process.history.Violation.Rule;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -50,16 +48,13 @@ final class DamageFaults {
         Path log = scene.member(victim).dataDir().resolve("member/raft/log");
         long[] applied = new long[1];
         Eventually.await(Scene.WORK_BOUND, () -> step + ": synced and committed entries in " + log, () -> {
-            applied[0] = MaintenanceGrpc.newBlockingStub(scene.load().channel(victim))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
-                    .status(StatusRequest.getDefaultInstance())
-                    .getRaftAppliedIndex();
+            applied[0] = scene.appliedIndex(victim);
             return !LogBits.of(log, applied[0]).isEmpty();
         });
         scene.kill(Set.of(victim));
         List<BitFlips.Range> frames = LogBits.of(log, applied[0]);
         Scene.require(!frames.isEmpty(), step, "no synced and committed entry in " + log);
-        BitFlips flips = LogBits.choose(frames, random(step));
+        BitFlips flips = LogBits.choose(frames, step.random());
         flips.inflict();
         return flips + ", " + noticedAndReplaced(step, victim, "(?s).*raft log is damaged: .*", said -> false);
     }
@@ -69,7 +64,7 @@ final class DamageFaults {
         Eventually.await(Scene.WORK_BOUND, () -> step + ": tables in " + state, () -> !StateBits.tables(state)
                 .isEmpty());
         scene.kill(Set.of(victim));
-        BitFlips flips = StateBits.choose(state, random(step));
+        BitFlips flips = StateBits.choose(state, step.random());
         flips.inflict();
         return flips + ", "
                 + noticedAndReplaced(
@@ -77,10 +72,6 @@ final class DamageFaults {
                         victim,
                         "(?s).*(Corruption|checksum mismatch|MANIFEST-[0-9]+ is damaged).*",
                         said -> said.contains(STATE_REPLACED));
-    }
-
-    private static Random random(FaultStep step) {
-        return new Random(step.delay().toMillis() * 10_000 + step.lasting().toMillis());
     }
 
     /** @param isGone whether, by what the member has said, nothing is left of the damage that it could meet */
@@ -127,7 +118,7 @@ final class DamageFaults {
     }
 
     /** Whatever a client can make the member look at; any of it may meet the damage, and then fails. */
-    private static void readEverything(Channel channel) {
+    static void readEverything(Channel channel) {
         List<Runnable> questions = List.of(
                 () -> KVGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)

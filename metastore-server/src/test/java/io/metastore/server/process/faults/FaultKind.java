@@ -63,6 +63,23 @@ enum FaultKind {
     LOG_BIT_FLIPS,
     /** The same in the files of the state. */
     STATE_BITS_FLIP,
+    /** Bits flip in entries of the running leader's log that a lagging follower needs. */
+    LIVE_LOG_CORRUPTION,
+    /** Bits flip in the running leader's snapshot, which a lagging follower needs. */
+    LIVE_SNAPSHOT_CORRUPTION,
+    LIVE_SST_CORRUPTION,
+    /** This kind and the next run on a separate member; see {@link ValueFileFaults}. */
+    LIVE_BLOB_CORRUPTION,
+    LIVE_SPILL_CORRUPTION,
+    /** An older copy of the log directory is put back. */
+    OLDER_LOG,
+    /** The default locale has other digits than ASCII. */
+    FOREIGN_LOCALE,
+    UNREACHABLE_NOTIFY_SOCKET,
+    KILL_LEARNER,
+    /** This kind and the next run on a separate cluster; see {@link IdleClusterFaults}. */
+    KILL_IDLE_LEARNER,
+    MISSED_PROMOTION,
     /** While a thread stands at the failpoint that the step names. */
     KILL_AT_FAILPOINT,
     POWER_CUT_AT_FAILPOINT(Means.DISKS);
@@ -83,10 +100,19 @@ enum FaultKind {
     }
 
     /** Whether it can happen to so many members. Among three the shapes of five are others of this list, or cut nothing. */
-    boolean fits(int members) {
+    boolean fits(int members, int learners) {
         return switch (this) {
             case LEADER_IN_MINORITY, FOLLOWERS_IN_MINORITY, BRIDGE, RING -> members == 5;
+            case KILL_LEARNER -> learners > 0;
             default -> true;
+        };
+    }
+
+    /** Whether it takes too long for the single short round of a build. */
+    boolean isSlow() {
+        return switch (this) {
+            case LIVE_LOG_CORRUPTION, LIVE_SNAPSHOT_CORRUPTION, LIVE_SPILL_CORRUPTION, MISSED_PROMOTION -> true;
+            default -> false;
         };
     }
 

@@ -36,6 +36,12 @@ final class FaultRound {
     /** Of a cluster, unless a test has a reason for another size: three, or five. */
     static final int MEMBERS = Integer.getInteger("faults.members", 3);
 
+    /**
+     * Learners in addition to the members. They have no clients, and reach both sides of a partition between groups of voters,
+     * where they must not count towards a quorum.
+     */
+    static final int LEARNERS = Integer.getInteger("faults.learners", 0);
+
     /** Acknowledged before the first fault, and again after the last, however slow the machine is. */
     private static final long LEAST_WRITES = 100;
 
@@ -86,10 +92,11 @@ final class FaultRound {
                 ProcessCluster cluster = new ProcessCluster(program, directory, plan.members(), network::proxyOf)) {
             machines.equip(cluster);
             cluster.start();
+            startLearners(cluster, network);
             try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace)) {
                 load.start();
                 load.awaitWrites(LEAST_WRITES, plan.patience());
-                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines);
+                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines, program, directory);
                 try {
                     if (runSchedule(nemesis, cluster)) {
                         load.awaitWrites(LEAST_WRITES, plan.patience());
@@ -102,7 +109,7 @@ final class FaultRound {
                     report.addKilled(nemesis.killed());
                 }
                 load.stop();
-                check(load);
+                checkLearners(cluster, check(load));
             }
         }
     }
@@ -154,10 +161,11 @@ final class FaultRound {
         return serving.size() == plan.members();
     }
 
-    private void check(ClusterLoad load) {
+    /** Returns the history of all changes. */
+    private EventLog check(ClusterLoad load) {
         Patience patience = new Patience(plan.patience());
         Convergence convergence =
-                new Convergence(serving.stream().map(load::channel).toList(), plan.members(), patience);
+                new Convergence(serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, patience);
         convergence.awaitEndOfLeases();
         long revision = convergence.awaitHashes();
         convergence.awaitMemberLists();
@@ -206,6 +214,30 @@ final class FaultRound {
             report.addViolations(differences("member " + member, load.channel(member), log));
         }
         report.addChecks("states compared", serving.size());
+        return log;
+    }
+
+    private static void startLearners(ProcessCluster cluster, PeerNetwork network) {
+        for (int i = 0; i < LEARNERS; i++) {
+            ProcessMember learner = cluster.newLearner(network::proxyOf);
+            new AdminClient(cluster.member(0)).addLearner(learner);
+            learner.start();
+        }
+    }
+
+    /** Promotes each learner, because a learner rejects HashKV, and compares its state with the history. */
+    private void checkLearners(ProcessCluster cluster, EventLog log) {
+        if (!report.violations().isEmpty()) {
+            return; // the cluster may be unable to promote
+        }
+        for (ProcessMember learner : cluster.learners()) {
+            new AdminClient(cluster.member(0)).promote(learner);
+            new AdminClient(learner).awaitLinearizableRead();
+            ManagedChannel channel = learner.channel();
+            report.addViolations(differences(learner.memberName(), channel, log));
+            channel.shutdownNow();
+            report.addChecks("learner states compared", 1);
+        }
     }
 
     private static List<Violation> differences(String member, ManagedChannel channel, EventLog log) {

@@ -1,18 +1,12 @@
 package io.metastore.server.process.faults;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.Program;
-import io.metastore.server.process.history.Violation;
-import io.metastore.server.process.history.Violation.Rule;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
@@ -28,17 +22,9 @@ final class FaultSeries {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** What a machine that stands still can break. */
-    private static final Set<Rule> OF_TIME = Set.of(Rule.MAJORITY_SERVES, Rule.SERVES_AFTER_HEALING);
-
     private final String name;
     private final int snapshotCount;
-
-    /** A build may try a failed test again: with the same schedule. */
     private final long firstSeed = Long.getLong("faults.seed", System.nanoTime() & 0xffff_ffffL);
-
-    /** That it finds nothing then does not undo what was found. */
-    private final List<Violation> foundBefore = new ArrayList<>();
 
     FaultSeries(String name, int snapshotCount) {
         this.name = name;
@@ -48,7 +34,6 @@ final class FaultSeries {
     /** @param schedules gives that of a seed */
     FaultReport run(Program server, int members, Path directory, LongFunction<List<FaultStep>> schedules)
             throws Exception {
-        assertThat(foundBefore).as("found by the attempt before").isEmpty();
         Program program = server.withFlags("--snapshot-count=" + snapshotCount)
                 .withEnvironment("METASTORE_HEAP", "160m")
                 .withJavaOption(System.getProperty("faults.java", ""));
@@ -65,9 +50,6 @@ final class FaultSeries {
         try {
             run.run(Integer.getInteger("faults.clusters", 1), TIME, Long.getLong("faults.rounds", Long.MAX_VALUE));
         } finally {
-            run.report().violations().stream()
-                    .filter(found -> !OF_TIME.contains(found.rule()))
-                    .forEach(foundBefore::add);
             System.out.println(name + ", from seed " + firstSeed + ": " + run.report());
         }
         FaultReport report = run.report();

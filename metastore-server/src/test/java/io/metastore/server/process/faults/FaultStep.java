@@ -20,6 +20,11 @@ import java.util.Random;
 record FaultStep(
         FaultKind kind, Duration lasting, Duration delay, int which, boolean reset, Optional<Failpoint> failpoint) {
 
+    /** A source of random choices that is the same whenever this step runs. */
+    Random random() {
+        return new Random(delay.toMillis() * 10_000 + lasting.toMillis());
+    }
+
     /** So many steps; each of these kinds comes once before any comes again. The same seed gives the same steps. */
     static List<FaultStep> schedule(long seed, int steps, Collection<FaultKind> possible) {
         Random random = new Random(seed);

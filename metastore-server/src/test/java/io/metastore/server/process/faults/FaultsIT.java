@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.process.Binaries;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * with {@code -Dfaults.seed=N} the schedule of that seed; with {@code -Dfaults.kinds=KILL_ALL,DISK_FULL} only faults of these
  * kinds; with {@code -Dfaults.members=5} to five members. {@code -Dfaults.clients=5} and {@code -Dfaults.watches=3} are for each
  * member; {@code -Dfaults.java} has options for their JVMs. With {@code -Dfaults.report=file} the summary is also written there,
- * in Markdown.
+ * in Markdown. {@code -Dfaults.learners=1} adds a learner to each cluster.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")
@@ -37,10 +36,14 @@ class FaultsIT {
     void clientsSeeOneHistoryWhateverHappens(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         Set<FaultKind> kinds = Means.possible(directory);
-        kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS));
-        Optional.ofNullable(System.getProperty("faults.kinds"))
-                .ifPresent(names -> kinds.retainAll(
-                        Stream.of(names.split(",", -1)).map(FaultKind::valueOf).toList()));
+        kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS, FaultRound.LEARNERS));
+        String names = System.getProperty("faults.kinds");
+        if (names != null) {
+            kinds.retainAll(
+                    Stream.of(names.split(",", -1)).map(FaultKind::valueOf).toList());
+        } else if (FaultSeries.TIME.isZero()) {
+            kinds.removeIf(FaultKind::isSlow);
+        }
         assertThat(kinds)
                 .as("kinds that %d members can meet here", FaultRound.MEMBERS)
                 .isNotEmpty();

@@ -62,7 +62,7 @@ class HarnessIT {
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
             cluster.members().forEach(network::proxyOf); // which nobody is told of
             try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
-                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines);
+                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines, Binaries.etcd(), directory);
 
                 assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("stops something");
             }

@@ -34,6 +34,17 @@ final class KillFaults {
         return effect;
     }
 
+    String killLearner(FaultStep step) {
+        ProcessMember learner =
+                scene.learners().get(step.which() % scene.learners().size());
+        learner.kill();
+        killed++;
+        String effect = "exit code " + learner.exitCode();
+        scene.last(step, Set.of());
+        learner.start();
+        return effect;
+    }
+
     /** Leaves them down. */
     String end(FaultStep step, Set<Integer> doomed) {
         scene.kill(doomed);

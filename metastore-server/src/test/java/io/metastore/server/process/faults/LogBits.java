@@ -38,6 +38,20 @@ final class LogBits {
 
     /** The bytes that count of a log whose member had applied so much; empty if there are none. */
     static List<BitFlips.Range> of(Path log, long applied) {
+        return entryFrames(log, applied).stream()
+                .map(frame -> new BitFlips.Range(frame.file, frame.offset, FRAME_HEADER_BYTES + frame.payloadBytes))
+                .toList();
+    }
+
+    /** The records of the frames that hold only entries in this inclusive range. A running member reads no frame headers. */
+    static List<BitFlips.Range> payloads(Path log, long from, long to) {
+        return entryFrames(log, to).stream()
+                .filter(frame -> frame.index >= from)
+                .map(frame -> new BitFlips.Range(frame.file, frame.offset + FRAME_HEADER_BYTES, frame.payloadBytes))
+                .toList();
+    }
+
+    private static List<Frame> entryFrames(Path log, long applied) {
         try (Stream<Path> listing = Files.list(log)) {
             List<Frame> frames = new ArrayList<>();
             for (Path file : listing.filter(
@@ -53,7 +67,6 @@ final class LogBits {
                     .orElse(0);
             return frames.subList(0, Math.max(0, frames.size() - 1)).stream()
                     .filter(frame -> frame.type == ENTRIES && frame.index >= first && frame.last() <= applied)
-                    .map(frame -> new BitFlips.Range(frame.file, frame.offset, FRAME_HEADER_BYTES + frame.payloadBytes))
                     .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

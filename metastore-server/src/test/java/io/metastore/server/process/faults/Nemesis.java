@@ -1,6 +1,12 @@
 package io.metastore.server.process.faults;
 
+import io.metastore.server.process.ProcessCluster;
+import io.metastore.server.process.Program;
 import io.metastore.server.process.history.Violation;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -18,8 +24,14 @@ final class Nemesis {
     private final ProcessFaults processes;
     private final DamageFaults damage;
     private final FailpointFaults failpoints;
+    private final LiveCorruptionFaults corruption;
+    private final ValueFileFaults valueFiles;
+    private final RestartFaults restarts;
+    private final Program program;
+    private final Path directory;
 
-    Nemesis(Scene scene, PeerNetwork network, MemberMachines machines) {
+    /** The program and the directory are for faults that start a separate cluster. */
+    Nemesis(Scene scene, PeerNetwork network, MemberMachines machines, Program program, Path directory) {
         this.scene = scene;
         this.network = network;
         this.kills = new KillFaults(scene);
@@ -29,6 +41,11 @@ final class Nemesis {
         this.processes = new ProcessFaults(scene, machines.preloads());
         this.damage = new DamageFaults(scene);
         this.failpoints = new FailpointFaults(scene, network, damage, machines.traps());
+        this.corruption = new LiveCorruptionFaults(scene, damage);
+        this.valueFiles = new ValueFileFaults(scene);
+        this.restarts = new RestartFaults(scene);
+        this.program = program;
+        this.directory = directory;
     }
 
     /** What was broken that only shows while a fault lasts or right after it. */
@@ -43,6 +60,14 @@ final class Nemesis {
 
     /** Leaves the cluster whole. Answers by what the effect was seen. */
     String run(FaultStep step) {
+        try {
+            return inject(step);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(step.toString(), failure);
+        }
+    }
+
+    private String inject(FaultStep step) throws IOException {
         int leader = scene.load().leadership().await();
         int follower = (leader + 1 + step.which()) % scene.everyone().size();
         int either = step.reset() ? leader : follower;
@@ -58,7 +83,8 @@ final class Nemesis {
             case LEADER_IN_MINORITY -> together(step, minority(leader), leader);
             case FOLLOWERS_IN_MINORITY -> together(step, minority(follower), leader);
             case BRIDGE -> links.overlap(step, network.between(minority(leader), minority(leader + 3)));
-            case RING -> links.overlap(step, network.acrossTheRing());
+            case RING ->
+                links.overlap(step, network.acrossTheRing(scene.everyone().size()));
             case LEADER_NOT_HEARD -> links.partition(step, network.outOf(leader), leader);
             case LEADER_HEARS_NOTHING -> links.partition(step, network.into(leader), leader);
             case LEADER_NOT_CALLED -> links.shutOut(step, leader);
@@ -84,8 +110,36 @@ final class Nemesis {
             case CLOCKS_JUMP_APART -> processes.jumpApart(step, leader);
             case LOG_BIT_FLIPS -> damage.flipInLog(step, either);
             case STATE_BITS_FLIP -> damage.flipInState(step, either);
+            case LIVE_LOG_CORRUPTION -> corruption.corruptLog(step, leader, follower);
+            case LIVE_SNAPSHOT_CORRUPTION -> corruption.corruptSnapshot(step, leader, follower);
+            case LIVE_SST_CORRUPTION -> corruption.corruptTables(step, either);
+            case LIVE_BLOB_CORRUPTION ->
+                onSeparateCluster(step, 1, own -> valueFiles.corruptBlobs(step, own.member(0)));
+            case LIVE_SPILL_CORRUPTION ->
+                onSeparateCluster(step, 1, own -> valueFiles.corruptSpillFile(step, own.member(0)));
+            case OLDER_LOG -> restarts.olderLog(step, either);
+            case FOREIGN_LOCALE -> restarts.foreignLocale(step, leader);
+            case UNREACHABLE_NOTIFY_SOCKET -> restarts.unreachableNotifySocket(step, either);
+            case KILL_LEARNER -> kills.killLearner(step);
+            case KILL_IDLE_LEARNER -> onSeparateCluster(step, 1, IdleClusterFaults::killLearnerOfSoleVoter);
+            case MISSED_PROMOTION -> onSeparateCluster(step, 3, IdleClusterFaults::missPromotion);
             case KILL_AT_FAILPOINT, POWER_CUT_AT_FAILPOINT -> endAtFailpoint(step, leader);
         };
+    }
+
+    private interface Scenario {
+        String run(ProcessCluster cluster) throws IOException;
+    }
+
+    /** The round's clients are suspended meanwhile, to leave the CPU to the new cluster. */
+    private String onSeparateCluster(FaultStep step, int size, Scenario scenario) throws IOException {
+        Path own = Files.createTempDirectory(directory, step.kind() + "-");
+        scene.load().pace().suspend();
+        try (ProcessCluster cluster = new ProcessCluster(program, own, size)) {
+            return scenario.run(cluster.start());
+        } finally {
+            scene.load().pace().resume();
+        }
     }
 
     private String eachAlone(FaultStep step, Set<Integer> victims, int leader) {

@@ -1,5 +1,6 @@
 package io.metastore.server.process.faults;
 
+import io.metastore.server.process.Eventually;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -16,6 +17,7 @@ final class Pace {
     private static final Duration REST = Duration.ofMillis(120);
 
     private final boolean eased;
+    private volatile boolean suspended;
     private volatile long hurryUntilNanos = System.nanoTime();
 
     /** @param eased false for clients that always hurry */
@@ -25,6 +27,7 @@ final class Pace {
 
     /** Called by a client between an answer and its next call. */
     void keep() {
+        Eventually.holds(Scene.WORK_BOUND, () -> !suspended);
         if (eased && System.nanoTime() - hurryUntilNanos > 0) {
             LockSupport.parkNanos(REST.toNanos());
         }
@@ -36,5 +39,14 @@ final class Pace {
             hurryUntilNanos = System.nanoTime() + BEFORE_FAULT.plus(INTO_FAULT).toNanos();
             LockSupport.parkNanos(BEFORE_FAULT.toNanos());
         }
+    }
+
+    /** Holds the key-value clients back until {@link #resume}. Lease and compaction clients continue. */
+    void suspend() {
+        suspended = true;
+    }
+
+    void resume() {
+        suspended = false;
     }
 }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
@@ -23,7 +24,7 @@ final class PeerNetwork implements AutoCloseable {
 
     private static final int BIND_ATTEMPTS = 10;
 
-    private final List<ProcessMember> members = new ArrayList<>();
+    private final List<ProcessMember> members = new CopyOnWriteArrayList<>();
     private final List<PeerProxy> proxies = new ArrayList<>();
     private final Map<Long, Link> links = new HashMap<>();
 
@@ -76,10 +77,11 @@ final class PeerNetwork implements AutoCloseable {
                 || (other.contains(link.from()) && side.contains(link.to())));
     }
 
-    /** All links but those between neighbours, where the members stand in a ring by their numbers. */
-    List<Link> acrossTheRing() {
-        int size = members.size();
-        return where(link -> (link.from() + 1) % size != link.to() && (link.to() + 1) % size != link.from());
+    /** The links between the first {@code size} members, except those between neighbours in a ring. */
+    List<Link> acrossTheRing(int size) {
+        return where(link -> Math.max(link.from(), link.to()) < size
+                && (link.from() + 1) % size != link.to()
+                && (link.to() + 1) % size != link.from());
     }
 
     private List<Link> where(Predicate<Link> chosen) {

@@ -1,5 +1,7 @@
 package io.metastore.server.process.faults;
 
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -45,6 +48,18 @@ final class Scene {
         return cluster.member(number);
     }
 
+    List<ProcessMember> learners() {
+        return cluster.learners();
+    }
+
+    long appliedIndex(int member) {
+        return MaintenanceGrpc.newBlockingStub(load.channel(member))
+                .withDeadlineAfter(EFFECT_BOUND.toSeconds(), TimeUnit.SECONDS)
+                .status(StatusRequest.getDefaultInstance())
+                .getRaftAppliedIndex();
+    }
+
+    /** The voters. */
     Set<Integer> everyone() {
         Set<Integer> all = new TreeSet<>();
         for (int i = 0; i < cluster.members().size(); i++) {

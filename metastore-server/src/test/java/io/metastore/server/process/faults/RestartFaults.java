@@ -1,0 +1,89 @@
+package io.metastore.server.process.faults;
+
+import io.metastore.server.process.FileTrees;
+import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Program;
+import io.metastore.server.process.history.Violation.Rule;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+
+/** A member restarts in a changed environment, or on an older copy of its log. */
+final class RestartFaults {
+    /** The log's high-water mark may be a second old; the rest allows for a busy machine. */
+    private static final Duration HIGH_WATER_MARK_DELAY = Duration.ofSeconds(3);
+
+    private final Scene scene;
+
+    RestartFaults(Scene scene) {
+        this.scene = scene;
+    }
+
+    /** A deposed leader stores a new term under the locale, and must read it at its next start. */
+    String foreignLocale(FaultStep step, int leader) {
+        ProcessMember member = scene.member(leader);
+        Program original = member.program();
+        member.kill();
+        scene.awaitOtherLeader(step, leader);
+        restartWith(step, leader, original.withJavaOption("-Duser.language=ar -Duser.country=EG"));
+        scene.last(step, Set.of());
+        member.kill();
+        restartWith(step, leader, original);
+        return "served in a new term under ar-EG, and restarted";
+    }
+
+    String unreachableNotifySocket(FaultStep step, int victim) {
+        ProcessMember member = scene.member(victim);
+        Program original = member.program();
+        member.kill();
+        restartWith(
+                step,
+                victim,
+                original.withEnvironment(
+                        "NOTIFY_SOCKET", member.dataDir().resolve("missing").toString()));
+        scene.last(step, Set.of());
+        member.stop();
+        Scene.require(member.logOfThisStart().contains("failed to notify systemd"), step, member.logTail());
+        restartWith(step, victim, original);
+        return "logged the failed notification and served";
+    }
+
+    /** The member must refuse the older log, and start again once the current one is back. */
+    String olderLog(FaultStep step, int victim) throws IOException {
+        ProcessMember member = scene.member(victim);
+        Path log = member.dataDir().resolve("member/raft/log");
+        Path older = member.dataDir().resolve("older-log");
+        Path current = member.dataDir().resolve("current-log");
+        member.pause();
+        try {
+            FileTrees.copy(log, older);
+        } finally {
+            member.resume();
+        }
+        scene.awaitAllServe(step);
+        // More writes would lead to a snapshot, which reveals the older log without the high-water mark.
+        scene.load().pace().suspend();
+        LockSupport.parkNanos(HIGH_WATER_MARK_DELAY.toNanos());
+        member.kill();
+        scene.load().pace().resume();
+
+        Files.move(log, current);
+        Files.move(older, log);
+        if (!member.startRefused().matches("(?s).*failed to start.*raft log.*")) {
+            scene.violated(Rule.DAMAGE_IS_REPORTED, "%s: no cause given:%n%s".formatted(step, member.logTail()));
+        }
+        String effect = "refused to start, exit code " + member.exitCode();
+        FileTrees.delete(log);
+        Files.move(current, log);
+        scene.restart(step, Set.of(victim));
+        return effect;
+    }
+
+    private void restartWith(FaultStep step, int member, Program program) {
+        scene.member(member).runBy(program);
+        scene.restart(step, Set.of(member));
+    }
+}

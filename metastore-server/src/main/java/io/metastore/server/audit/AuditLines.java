@@ -10,8 +10,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /**
- * Writes lines of JSON to an open file, whole ones in each write. A line tells the caller and the outcome that were last set. After a
- * failure it is good for nothing but to be closed. One thread at a time.
+ * Writes JSON lines to an open file, only whole lines per write. Each line has the most recently
+ * set caller and outcome. After a failure it can only be closed. Not thread-safe.
  */
 final class AuditLines implements AutoCloseable {
     private static final DateTimeFormatter UP_TO_SECOND =

@@ -27,11 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One line of JSON for each request, in a file, written by a thread of its own. Who serves a request notes what the line
- * will tell, while that is at hand, and goes on: what does not fit, or cannot be written, is lost and counted, and a line tells how much when
- * the log goes on.
- *
- * <p>Nothing is synced: what the machine had not written when its power went is not there.
+ * Writes one JSON line per request to a file, on a dedicated thread. The serving thread only
+ * buffers the fields while it has them at hand. Records that do not fit or cannot be written are
+ * dropped and counted, and a later line reports the count.
+ * <p>The file is not fsynced, so a power failure can lose recent lines.
  */
 public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
@@ -98,10 +97,10 @@ public final class AuditLog implements AutoCloseable {
     }
 
     /**
-     * Begins to write.
-     *
-     * @param endOfTurn what runs a task at the end of the calling event loop's turn, null if the thread is none
-     * @throws IOException if the file cannot be written, or not be set aside when it is full
+     * Starts the writer.
+     * @param endOfTurn supplies an executor that runs tasks at the end of the current event loop
+     * iteration, or null outside an event loop
+     * @throws IOException if the file cannot be written or rotated
      */
     public static AuditLog start(AuditConfig config, ThreadFactory threads, Supplier<@Nullable Executor> endOfTurn)
             throws IOException {
@@ -118,8 +117,7 @@ public final class AuditLog implements AutoCloseable {
     private static OutputStream openFirst(Path file, Target target) throws IOException {
         Path directory = file.getParent();
         if (Files.isRegularFile(file) && (directory == null || !Files.isWritable(directory))) {
-            throw new IOException(
-                    "--audit-log: %s could not be set aside: its directory cannot be written".formatted(file));
+            throw new IOException("--audit-log: %s cannot be rotated: its directory cannot be written".formatted(file));
         }
         try {
             return target.open();
@@ -144,7 +142,9 @@ public final class AuditLog implements AutoCloseable {
         return this;
     }
 
-    /** A call that begins now. */
+    /**
+     * Creates the record of a new call.
+     */
     public AuditRecord begin(String method, Origin origin) {
         return new AuditRecord(this, method, origin, now());
     }
@@ -202,7 +202,9 @@ public final class AuditLog implements AutoCloseable {
         LockSupport.unpark(thread);
     }
 
-    /** Lines that did not fit, or could not be written. */
+    /**
+     * The number of lines dropped because of a full buffer or a write error.
+     */
     public long lostLines() {
         return lost.sum();
     }
@@ -211,7 +213,10 @@ public final class AuditLog implements AutoCloseable {
         return written.sum();
     }
 
-    /** Says in the server's log if lines were lost since it was last called; to be called once a minute, by one thread. */
+    /**
+     * Warns in the server log if lines were dropped since the last call. Call it once a minute,
+     * from one thread.
+     */
     public void report() {
         long now = lost.sum();
         if (now > reportedLost) {
@@ -319,12 +324,14 @@ public final class AuditLog implements AutoCloseable {
                 out.close();
             }
         } catch (IOException failed) {
-            LOG.debug("audit log not closed", failed);
+            LOG.debug("failed to close the audit log", failed);
         }
         out = null;
     }
 
-    /** Writes what is there; a disk that does not take it is not waited for longer than two seconds. */
+    /**
+     * Flushes pending lines, waiting at most two seconds for the disk.
+     */
     @Override
     public void close() {
         stopping = true;

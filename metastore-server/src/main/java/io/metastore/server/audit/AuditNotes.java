@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the writer has to know of calls that are answered together, to make their lines. Who called and how a call ended are noted only where
- * they differ from those of the call before, so most gets take their key and five bytes: an eighth of their line. That is what counts, as the
- * memory in which notes wait is in no processor's cache.
- *
- * <p>A note is a byte for its kind, four for the length of the rest, and the rest. One thread at a time.
+ * A compact encoding of calls that completed together, which the writer expands into lines. Caller
+ * and outcome are stored only if they differ from the previous call's, so most gets need their key
+ * plus five bytes, an eighth of their line. Size matters because queued notes are not in any CPU
+ * cache.
+ * <p>A note is a type byte, a four-byte length and the payload. Not thread-safe.
  */
 final class AuditNotes {
     /** Of the calls that follow: JSON from the user to the method. */
@@ -120,7 +120,7 @@ final class AuditNotes {
                 case OUTCOME ->
                     lines.outcome(
                             copy.fixed64At(rest), copy.fixed64At(rest + Long.BYTES), bytes[rest + 2 * Long.BYTES]);
-                default -> throw new IllegalStateException("no note begins with " + (int) kind);
+                default -> throw new IllegalStateException("unknown audit note type " + (int) kind);
             }
             next = rest + length;
         }

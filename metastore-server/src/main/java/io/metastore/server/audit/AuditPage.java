@@ -2,7 +2,10 @@ package io.metastore.server.audit;
 
 import java.io.IOException;
 
-/** Copies of {@link AuditNotes} on their way to the writer. Belongs to whoever has taken it from {@link AuditPages}. */
+/**
+ * A buffer of copied {@link AuditNotes} for the writer. Owned by the thread that took it from
+ * {@link AuditPages}.
+ */
 final class AuditPage {
     /** Some 1,000 gets: as many are lost with each further attempt on a disk that fails. */
     static final int BYTES = 32 << 10;

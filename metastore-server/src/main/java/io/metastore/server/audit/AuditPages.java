@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the notes of calls wait for the writer, bounded in bytes. Any thread adds and none ever waits; one thread collects.
- *
- * <p>Each thread has a place, which few others share, with a page that was begun. It takes the page out, adds its notes and puts
- * it back: while it is out, nobody else has it. Who finds the place empty, because the writer has collected the page or because another
- * thread has it in hand, begins another; who finds the place taken when he comes back, or has no room left in his page, leaves that
- * with the full ones. So lines of one thread come in their order, but those of several only by and large.
+ * A size-bounded, non-blocking queue of audit notes, with many producers and one consumer.
+ * <p>Each thread maps to a slot, shared with few others, that holds a partly filled page. A
+ * producer takes the page exclusively, appends to it and puts it back. If the slot is empty,
+ * because the writer or another producer has the page, it starts a new one. If the page is full or
+ * the slot has been refilled, it queues the page with the full ones. Lines are therefore ordered
+ * within a thread, but only roughly across threads.
  */
 final class AuditPages {
     /** A power of two. */

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What will be a line of the audit log: references to what the call has anyway. It is put together by whoever serves the call, and
- * noted when the call ends; it ends once.
+ * The data of one audit line, held as references to the call's own objects. The serving code fills
+ * it in, and it is encoded once, when the call completes.
  */
 public final class AuditRecord {
     private static final AtomicIntegerFieldUpdater<AuditRecord> ENDED =
@@ -52,7 +52,9 @@ public final class AuditRecord {
         return origin;
     }
 
-    /** Something that happens within this call, beginning now: of the same client. */
+    /**
+     * Creates a record, starting now and with the same client, for an event within this call.
+     */
     public AuditRecord part(String happening) {
         AuditRecord part = new AuditRecord(log, method, origin, log.now());
         part.user = user;
@@ -60,13 +62,18 @@ public final class AuditRecord {
         return part;
     }
 
-    /** The part of a call that stays open: {@code open}, {@code create}, {@code cancel}, {@code close}. */
+    /**
+     * Sets the event of a streaming call: {@code open}, {@code create}, {@code cancel}, {@code
+     * close}.
+     */
     public AuditRecord event(String happening) {
         event = happening;
         return this;
     }
 
-    /** As whom the call was checked; empty for nobody. */
+    /**
+     * Sets the authenticated user; empty if anonymous.
+     */
     public AuditRecord user(String name) {
         user = name;
         return this;
@@ -76,7 +83,9 @@ public final class AuditRecord {
         return !user.isEmpty();
     }
 
-    /** What is asked for; of the messages of a call the first counts. */
+    /**
+     * Sets the request. Only the first message of a call is recorded.
+     */
     public AuditRecord request(MessageLite message) {
         if (request == null) {
             request = message;
@@ -84,14 +93,18 @@ public final class AuditRecord {
         return this;
     }
 
-    /** The watch that this is about, and why it has ended where its client did not end it. */
+    /**
+     * Sets the watch ID and, if the server cancelled the watch, the reason.
+     */
     public AuditRecord watch(long id, @Nullable String why) {
         watchId = id;
         reason = why == null ? "" : why;
         return this;
     }
 
-    /** The answer, for what only it knows: the revision in its header, the id of a new lease. */
+    /**
+     * Takes the header revision, and the ID of a new lease, from the response.
+     */
     public AuditRecord answer(Message message) {
         revision = Revisions.of(message);
         if (message instanceof LeaseGrantResponse granted
@@ -111,7 +124,9 @@ public final class AuditRecord {
         return request;
     }
 
-    /** The call is over; what comes later does not count. Never waits. */
+    /**
+     * Completes the record. Later calls are ignored. Never blocks.
+     */
     public void end(Status.Code result) {
         if (ENDED.compareAndSet(this, 0, 1)) {
             code = result.value();

@@ -5,9 +5,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Calls that an event loop has ended in one turn, in which it serves what has come in, and the time that all of them have. Each
- * is noted at once, while its request is in the processor's cache, always in the same few KiB; the notes are handed on together when the
- * turn is over. Belongs to the loop's thread.
+ * The calls completed in one event loop iteration, which share one timestamp. Each is encoded
+ * immediately, while its request is in the CPU cache, into a reused buffer of a few KiB. The notes
+ * are queued together at the end of the iteration. Confined to the event loop.
  */
 final class EndedCalls implements Runnable {
     /** A longer turn hands notes on in between, and looks at the clock again. */

@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * JSON lines as bytes, or the notes of which they are made, whose numbers are little-endian. Grows as it must and is used again, so that a
- * line costs no garbage. One thread at a time.
+ * A growable byte buffer for JSON lines or binary notes (little-endian). It is reused, so a line
+ * creates no garbage. Not thread-safe.
  */
 final class LineBuffer {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);

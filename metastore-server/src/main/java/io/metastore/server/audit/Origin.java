@@ -11,14 +11,16 @@ import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a call comes from. What calls in process for somebody else, the gateway and services made of other services, says so
- * in a header; a header that came over the network is not looked at.
+ * The origin of a call. The gateway and services that call other services in process name the
+ * original client in a header. That header is ignored on network calls.
  */
 public final class Origin {
     private static final Metadata.Key<String> HEADER =
             Metadata.Key.of("metastore-origin", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** The origin of all calls of a connection that is one client's. */
+    /**
+     * The origin of all calls on a connection that belongs to one client.
+     */
     public static final Attributes.Key<Origin> OF_CONNECTION = Attributes.Key.create("metastore-origin");
 
     private final @Nullable SocketAddress address;
@@ -64,15 +66,17 @@ public final class Origin {
     }
 
     /**
-     * Says in the headers of a call in process for whom it is made, in place of what the client may have said itself.
-     *
-     * @param via what makes the call: a word without a space
+     * Sets the original client in the headers of an in-process call, replacing any client-supplied
+     * value.
+     * @param via the calling component; must not contain spaces
      */
     public static void tell(Metadata headers, @Nullable SocketAddress client, String via) {
         tell(headers, text(client), via);
     }
 
-    /** The same for who called {@code via}. */
+    /**
+     * Sets this origin as the client on whose behalf {@code via} calls.
+     */
     public void tell(Metadata headers, String via) {
         tell(headers, remote(), via);
     }
@@ -82,7 +86,9 @@ public final class Origin {
         headers.put(HEADER, via + " " + remote);
     }
 
-    /** The client's address and port; {@code in-process} for the program that the member runs in. */
+    /**
+     * The client's address and port; {@code in-process} for the embedding application.
+     */
     public String remote() {
         if (told != null) {
             return told.substring(told.indexOf(' ') + 1);
@@ -90,7 +96,9 @@ public final class Origin {
         return address instanceof InProcessSocketAddress ? "in-process" : text(address);
     }
 
-    /** The client's address; null for one who comes by no network. */
+    /**
+     * The client's address; null for a non-network client.
+     */
     public @Nullable InetAddress ip() {
         if (told == null) {
             return address instanceof InetSocketAddress inet ? inet.getAddress() : null;
@@ -99,7 +107,9 @@ public final class Origin {
         return NetUtil.createInetAddressFromIpAddressString(remote.substring(0, Math.max(0, remote.lastIndexOf(':'))));
     }
 
-    /** What made the call for the client; empty if he did himself. */
+    /**
+     * The component that called on the client's behalf; empty for a direct call.
+     */
     public String via() {
         return told == null ? "" : told.substring(0, Math.max(0, told.indexOf(' ')));
     }

@@ -43,8 +43,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a request is told: keys, and names and ids of what it is about. Each field is named here; one that is not, as a
- * value, a password or a hash, cannot get into the log.
+ * The audited fields of a request: keys, names and IDs. This is an allowlist, so values, passwords
+ * and hashes cannot reach the log.
  */
 final class RequestDetail {
     /** So much of a key is told. */

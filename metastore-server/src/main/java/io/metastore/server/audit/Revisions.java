@@ -4,7 +4,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.metastore.api.rpc.ResponseHeader;
 
-/** Finds the revision in the header of an answer; 0 where there is none. */
+/**
+ * Extracts the revision from a response header; 0 if there is none.
+ */
 final class Revisions {
     private static final int HEADER_FIELD = 1;
 

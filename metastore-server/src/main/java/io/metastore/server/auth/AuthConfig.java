@@ -3,10 +3,10 @@ package io.metastore.server.auth;
 import java.time.Duration;
 
 /**
- * How passwords and tokens are made, as the operator says it.
- *
- * @param token kind of token and its options, such as {@code simple} or {@code jwt,sign-method=RS256,pub-key=…}
- * @param tokenTtl how long a simple token lives that is not used
- * @param bcryptCost two to the power of it are the rounds that a password is hashed with
+ * The password and token configuration.
+ * @param token the token type and its options, such as {@code simple} or {@code
+ * jwt,sign-method=RS256,pub-key=…}
+ * @param tokenTtl the idle time after which a simple token expires
+ * @param bcryptCost the base-2 logarithm of the number of bcrypt rounds
  */
 public record AuthConfig(String token, Duration tokenTtl, int bcryptCost) {}

@@ -13,7 +13,10 @@ import java.util.Optional;
 import javax.crypto.Mac;
 import org.jspecify.annotations.Nullable;
 
-/** How tokens are signed, by the names of RFC 7518 and 8037; all that etcd knows, and never "none". */
+/**
+ * The JWT signing algorithms that etcd supports, named as in RFC 7518 and 8037. "none" is never
+ * accepted.
+ */
 enum JwtAlgorithm {
     HS256(Kind.HMAC, "HmacSHA256"),
     HS384(Kind.HMAC, "HmacSHA384"),

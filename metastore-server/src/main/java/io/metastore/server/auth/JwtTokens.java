@@ -21,10 +21,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signed tokens that name their user, so that no member has to remember them (etcd: server/auth/jwt.go). The algorithm is
- * the configured one, whatever a token's header says.
- *
- * <p>A token carries the auth revision at which it was issued, and is refused as old after any change of users or roles.
+ * Signed tokens that name their user, so that no member has to store them (etcd:
+ * server/auth/jwt.go). The algorithm is the configured one, whatever a token's header says.
+ * <p>A token carries the auth revision at which it was issued, and is rejected as stale after any
+ * change of users or roles.
  */
 public final class JwtTokens implements Tokens {
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();

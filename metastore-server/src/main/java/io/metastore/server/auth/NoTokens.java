@@ -5,7 +5,9 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import org.jspecify.annotations.Nullable;
 
-/** For a member that is not to know anybody by a token, only by certificates (etcd: server/auth/nop.go). */
+/**
+ * Disables tokens, so that only client certificates authenticate (etcd: server/auth/nop.go).
+ */
 public final class NoTokens implements Tokens {
     @Override
     public @Nullable Caller callerOf(String token, AuthState auth) {

@@ -14,8 +14,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
 /**
- * Hashes passwords and compares them with hashes, by bcrypt as etcd does it. That is slow by intention, so it runs on
- * threads of its own, few enough that no number of wrong passwords takes the processor from consensus.
+ * Hashes and verifies passwords with bcrypt, as etcd does. bcrypt is deliberately slow, so it runs
+ * on a dedicated pool that is too small for a flood of wrong passwords to starve Raft of CPU.
  */
 public final class Passwords {
     /** bcrypt ignores everything behind them. */
@@ -31,7 +31,8 @@ public final class Passwords {
     private final ByteString nobodys;
 
     /**
-     * @param hashing runs what is slow, and refuses what it could not do in the time that clients wait
+     * @param hashing runs bcrypt, and rejects tasks that it could not finish before clients time
+     * out
      */
     public Passwords(int cost, Executor hashing) {
         this.cost = cost;
@@ -40,8 +41,7 @@ public final class Passwords {
     }
 
     /**
-     * Fails at once for what can be no password, before anything is spent on it.
-     *
+     * Rejects an invalid password before any hashing.
      * @throws io.metastore.api.EtcdException PASSWORD_TOO_LONG
      */
     public static void check(String password) {
@@ -50,7 +50,10 @@ public final class Passwords {
         }
     }
 
-    /** What counts of a password where it is compared, and perhaps a little more; nobody has to keep the rest. */
+    /**
+     * Returns a prefix that covers everything bcrypt compares, so that callers need not retain the
+     * rest.
+     */
     public static String beginning(String password) {
         return password.substring(0, Math.min(password.length(), 2 * MAX_BYTES));
     }
@@ -65,7 +68,10 @@ public final class Passwords {
         });
     }
 
-    /** A longer password is cut, as Go's bcrypt does where it compares. What is no hash matches nothing. */
+    /**
+     * Verifies a password. An overlong one is truncated, as in Go's bcrypt. A malformed hash
+     * matches nothing.
+     */
     public CompletableFuture<Boolean> matches(String password, ByteString hash) {
         if (hash.isEmpty()) {
             return matchesNobody(password);
@@ -76,7 +82,10 @@ public final class Passwords {
                 .verified);
     }
 
-    /** Takes the time of a comparison, and answers no: who does not exist cannot be told from who has another password. */
+    /**
+     * Returns false after the time of a real check, so that an unknown user is indistinguishable
+     * from a wrong password.
+     */
     public CompletableFuture<Boolean> matchesNobody(String password) {
         return matches(password, nobodys).thenApply(unused -> false);
     }

@@ -124,7 +124,7 @@ public final class PemKeys {
                     case RSA -> "RSA";
                     case EC -> "EC";
                     case ED -> "Ed25519";
-                    case HMAC -> throw new IllegalArgumentException("a shared secret is no key file");
+                    case HMAC -> throw new IllegalArgumentException("a shared secret is not a PEM key");
                 });
     }
 

@@ -9,13 +9,18 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Files of the operator's that hold a private key. */
+/**
+ * Checks the permissions of private key files.
+ */
 public final class SecretFiles {
     private static final Logger LOG = LoggerFactory.getLogger(SecretFiles.class);
 
     private SecretFiles() {}
 
-    /** Logs a warning if others than its owner may read it. It is not refused: etcd takes it, and containers are often given such. */
+    /**
+     * Warns if users other than the owner can read the file. This is not an error: etcd accepts
+     * such files, and they are common in containers.
+     */
     public static void warnIfShared(Path file) {
         Set<PosixFilePermission> mode;
         try {

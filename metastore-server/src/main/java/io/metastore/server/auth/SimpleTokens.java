@@ -11,9 +11,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tokens that mean something because members remember them: random letters, a dot, and the index of the log entry that
- * told all members of it. Each member forgets one that was not used there for a while, and all of them when it stops (etcd:
- * server/auth/simple_token.go).
+ * Tokens that members keep in memory: random letters, a dot, and the index of the log entry that
+ * replicated the token. A member drops a token that has been idle on that member for the TTL, and
+ * all tokens when it stops (etcd: server/auth/simple_token.go).
  */
 public final class SimpleTokens implements Tokens, AuthListener {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -52,7 +52,10 @@ public final class SimpleTokens implements Tokens, AuthListener {
         this.nanoTime = nanoTime;
     }
 
-    /** Using a token keeps it. What its user may do is checked as of now: such a token is never old. */
+    /**
+     * Each use refreshes the TTL. Permissions come from the current auth state, so a simple token
+     * is never stale.
+     */
     @Override
     public @Nullable Caller callerOf(String token, AuthState auth) {
         Login login = logins.get(token);
@@ -69,7 +72,9 @@ public final class SimpleTokens implements Tokens, AuthListener {
         return login.caller(auth.revision());
     }
 
-    /** The log entry that tells members of the token; 0 if the token names none. */
+    /**
+     * The index of the log entry that replicates the token; 0 if the token contains none.
+     */
     public static long entryOf(String token) {
         int dot = token.lastIndexOf('.');
         try {
@@ -108,7 +113,9 @@ public final class SimpleTokens implements Tokens, AuthListener {
         logins.clear();
     }
 
-    /** To be called from time to time: frees what has ended. */
+    /**
+     * Removes expired tokens. Call it periodically.
+     */
     public void expire() {
         long now = nanoTime.getAsLong();
         logins.values().removeIf(login -> login.endsNanos - now < 0);

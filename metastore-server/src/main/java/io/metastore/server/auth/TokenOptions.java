@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes what {@code --auth-token} asks for (etcd: server/auth/options.go). */
+/**
+ * Creates the token provider that {@code --auth-token} specifies (etcd: server/auth/options.go).
+ */
 public final class TokenOptions {
     private static final Logger LOG = LoggerFactory.getLogger(TokenOptions.class);
     private static final Duration DEFAULT_JWT_TTL = Duration.ofMinutes(5);
@@ -31,13 +33,16 @@ public final class TokenOptions {
     private final Function<String, Duration> duration;
 
     /**
-     * @param duration reads a duration as the command line has them; throws IllegalArgumentException if it is none
+     * @param duration parses a command-line duration; throws IllegalArgumentException if it is
+     * invalid
      */
     public TokenOptions(Function<String, Duration> duration) {
         this.duration = duration;
     }
 
-    /** Options that no server can start with. */
+    /**
+     * The token options are invalid, so the server cannot start.
+     */
     public static final class InvalidOptionsException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -53,7 +58,7 @@ public final class TokenOptions {
             case "simple" -> new SimpleTokens(config.tokenTtl(), nanoTime);
             case "jwt" -> jwt(options, clock);
             case "" -> new NoTokens();
-            default -> throw invalid("no such kind of token: " + words.get(0));
+            default -> throw invalid("unknown token type: " + words.get(0));
         };
     }
 
@@ -153,7 +158,7 @@ public final class TokenOptions {
     private static void requireCurve(JwtAlgorithm algorithm, Key key) throws InvalidOptionsException {
         if (key instanceof ECKey curve
                 && curve.getParams().getCurve().getField().getFieldSize() != algorithm.curveBits()) {
-            throw invalid("the key is not of the curve of " + algorithm.jwtName());
+            throw invalid("the key does not use the curve of " + algorithm.jwtName());
         }
     }
 }

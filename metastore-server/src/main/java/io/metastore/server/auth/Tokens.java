@@ -4,19 +4,24 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import org.jspecify.annotations.Nullable;
 
-/** What a client shows instead of its password. Any thread; nothing here waits. */
+/**
+ * Issues and validates auth tokens. Thread-safe; never blocks.
+ */
 public interface Tokens {
-    /** Whose token it is; null if it is nobody's. */
+    /**
+     * Returns the token's user, or null if the token is invalid.
+     */
     @Nullable
     Caller callerOf(String token, AuthState auth);
 
-    /** True if a new token must be agreed on before it means anything. */
+    /**
+     * Whether a new token must be committed through Raft before it is valid.
+     */
     boolean needAgreement();
 
     /**
-     * A new token, or the part of it that is to be agreed on.
-     *
-     * @throws io.metastore.api.EtcdException if none can be made here
+     * Returns a new token, or the part of it to commit.
+     * @throws io.metastore.api.EtcdException if this member cannot issue tokens
      */
     String issue(String user, long authRevision);
 }

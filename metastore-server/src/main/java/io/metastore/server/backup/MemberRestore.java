@@ -28,11 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the data directory of a member of a new cluster from a snapshot (etcd: etcdutl/snapshot/v3_snapshot.go). Ids are new, so
- * that no member of the former cluster takes this one for its own.
- *
- * <p>The member directory is built in {@link DataDirectory#restoreDirectory} and renamed into place at the end. The staging
- * directory is created before the snapshot is read, so a member refuses to start after a restore that was killed.
+ * Creates the data directory of a member of a new cluster from a snapshot (etcd:
+ * etcdutl/snapshot/v3_snapshot.go). IDs are regenerated, so that members of the old cluster do not
+ * mistake this one for a peer.
+ * <p>The member directory is built in {@link DataDirectory#restoreDirectory} and renamed into place
+ * at the end. The staging directory is created before the snapshot is read, so a member refuses to
+ * start after a restore that was killed.
  */
 final class MemberRestore {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);

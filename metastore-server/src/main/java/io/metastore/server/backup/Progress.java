@@ -5,7 +5,9 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A line on a terminal that tells how far something is; nothing where there is no terminal. Belongs to one thread. */
+/**
+ * Shows a progress line if there is a terminal. Not thread-safe.
+ */
 final class Progress {
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

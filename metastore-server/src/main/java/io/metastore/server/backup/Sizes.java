@@ -2,7 +2,9 @@ package io.metastore.server.backup;
 
 import java.util.Locale;
 
-/** Bytes as people read them, in the form that etcd's tools print. */
+/**
+ * Formats human-readable byte sizes as etcd's tools do.
+ */
 final class Sizes {
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
 

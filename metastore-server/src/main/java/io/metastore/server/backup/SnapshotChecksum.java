@@ -9,7 +9,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
-/** The SHA-256 behind the database in a snapshot's file; a file copied from a data directory has none. */
+/**
+ * The SHA-256 appended to the database in a snapshot file. A file copied from a data directory has
+ * none.
+ */
 final class SnapshotChecksum {
     private static final int BYTES = 32;
     /** Databases are a multiple of it long, and their files with a checksum are not. */
@@ -42,7 +45,7 @@ final class SnapshotChecksum {
             while (left > 0) {
                 buffer.clear().limit((int) Math.min(left, READ_BYTES));
                 if (channel.read(buffer) < 0) {
-                    throw new IOException("%s has become shorter".formatted(file));
+                    throw new IOException("%s was truncated while being read".formatted(file));
                 }
                 digest.update(buffer.flip());
                 left -= buffer.limit();

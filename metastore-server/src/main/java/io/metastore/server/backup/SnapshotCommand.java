@@ -24,11 +24,13 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * {@code metastore snapshot}: options, texts and exit codes of {@code etcdutl snapshot} (etcd: etcdutl/snapshot_command.go), for
- * snapshots of either; and {@code save}, which is etcdctl's.
+ * {@code metastore snapshot}: options, texts and exit codes of {@code etcdutl snapshot} (etcd:
+ * etcdutl/snapshot_command.go), for MetaStore and etcd snapshots, plus etcdctl's {@code save}.
  */
 public final class SnapshotCommand {
-    /** The first argument. */
+    /**
+     * The subcommand's name.
+     */
     public static final String NAME = "snapshot";
 
     private static final int EXIT_ERROR = 1;
@@ -87,7 +89,7 @@ public final class SnapshotCommand {
             user = user.substring(0, colon);
         }
         if (password == null && !user.isEmpty()) {
-            throw new BadArguments("--user name:password, or --password beside it, is needed");
+            throw new BadArguments("a password is required: use --user name:password or --password");
         }
         SnapshotSave.Source source = new SnapshotSave.Source(
                 endpoint,
@@ -168,23 +170,19 @@ public final class SnapshotCommand {
     }
 
     private static CommandSpec spec() {
-        CommandSpec save = command("save", "Saves what a running member holds.")
+        CommandSpec save = command("save", "Saves a snapshot of a running member to a file.")
                 .addOption(text("--endpoints", null, "Client URL of the member.", DEFAULT_ENDPOINT))
-                .addOption(text("--user", null, "name:password of a user with the role root, where auth is on.", ""))
-                .addOption(text("--password", null, "The password, where --user is the name alone.", ""))
-                .addOption(text(
-                        "--cacert",
-                        null,
-                        "File with the authorities that the member's certificate is verified by.",
-                        ""))
-                .addOption(text("--cert", null, "File with this client's certificate.", ""))
-                .addOption(text("--key", null, "File with the key of that.", ""));
+                .addOption(text("--user", null, "name:password of a user with the root role, if auth is enabled.", ""))
+                .addOption(text("--password", null, "Password, if --user gives only the name.", ""))
+                .addOption(text("--cacert", null, "CA bundle that verifies the member's certificate.", ""))
+                .addOption(text("--cert", null, "Client certificate file.", ""))
+                .addOption(text("--key", null, "Client private key file.", ""));
         CommandSpec status = command(
-                        "status", "Tells hash, revision, keys and size of a snapshot, and checks its structure.")
-                .addOption(text("--write-out", "-w", "simple, json, fields or table.", "simple"));
-        CommandSpec restore = command("restore", "Makes a new member's data directory of a snapshot.")
+                        "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
+                .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));
+        CommandSpec restore = command("restore", "Restores a snapshot into a new member's data directory.")
                 .addOption(text("--data-dir", null, "Path to the new data directory; default is <name>.etcd.", ""))
-                .addOption(text("--wal-dir", null, "The --wal-dir that the member is going to have, if any.", ""))
+                .addOption(text("--wal-dir", null, "The --wal-dir that the restored member will use, if any.", ""))
                 .addOption(text("--name", null, "Human-readable name for this member.", "default"))
                 .addOption(text(
                         "--initial-cluster",
@@ -194,7 +192,7 @@ public final class SnapshotCommand {
                 .addOption(text(
                         "--initial-cluster-token",
                         null,
-                        "Token that enters the ids of the new cluster.",
+                        "Token from which the new cluster and member IDs are derived.",
                         "etcd-cluster"))
                 .addOption(text("--initial-advertise-peer-urls", null, "This member's peer URLs.", DEFAULT_PEER_URL))
                 .addOption(flag(
@@ -203,13 +201,16 @@ public final class SnapshotCommand {
                 .addOption(OptionSpec.builder("--bump-revision")
                         .type(Long.class)
                         .paramLabel("0")
-                        .description("How far to move the revision on.")
+                        .description("Amount to add to the snapshot's revision.")
                         .build())
                 .addOption(text(
-                        "--initial-memory-map-size", null, "Has no effect, as no database is mapped.", "10737418240"))
+                        "--initial-memory-map-size",
+                        null,
+                        "Ignored, because the database is not memory-mapped.",
+                        "10737418240"))
                 .addOption(flag(
                         "--mark-compacted",
-                        "Take everything up to the new revision for compacted; required with --bump-revision."));
+                        "Mark the history up to the new revision as compacted; required with " + "--bump-revision."));
         return CommandSpec.create()
                 .name("metastore " + NAME)
                 .addOption(Subcommands.helpOption())

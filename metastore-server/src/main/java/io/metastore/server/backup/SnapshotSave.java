@@ -36,8 +36,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Saves what a running member holds, an etcd as well, as a file of its own user alone (etcd: client/v3/snapshot/v3_snapshot.go). The
- * file gets its name when all of it is on the disk and its checksum holds.
+ * Saves a snapshot of a running MetaStore or etcd member to an owner-only file (etcd:
+ * client/v3/snapshot/v3_snapshot.go). The file is renamed into place after fsync and checksum
+ * verification.
  */
 final class SnapshotSave {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
@@ -95,7 +96,8 @@ final class SnapshotSave {
                 DataDirectory.force(directory);
             }
         } catch (IOException failure) {
-            throw new IOException("%s is whole, but may not outlast a power cut: %s".formatted(file, failure), failure);
+            throw new IOException(
+                    "%s is complete, but may not survive a power failure: %s".formatted(file, failure), failure);
         }
     }
 
@@ -136,9 +138,10 @@ final class SnapshotSave {
                     source.authorities().isEmpty() && source.certificate().isEmpty() ? "http://" : "https://";
             url = new URI(source.endpoint().contains("://") ? source.endpoint() : scheme + source.endpoint());
         } catch (URISyntaxException malformed) {
-            throw new IOException("no client URL: " + source.endpoint(), malformed);
+            throw new IOException("invalid client URL: " + source.endpoint(), malformed);
         }
-        HostPort address = HostPort.of(url).orElseThrow(() -> new IOException("no client URL: " + source.endpoint()));
+        HostPort address =
+                HostPort.of(url).orElseThrow(() -> new IOException("invalid client URL: " + source.endpoint()));
         NettyChannelBuilder channel = NettyChannelBuilder.forAddress(address.host(), address.port())
                 .disableRetry()
                 .keepAliveTime(SILENT_SECONDS, TimeUnit.SECONDS);

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when history is old enough to be compacted, and asks for it (etcd: server/etcdserver/api/v3compactor).
- *
- * <p>No thread of its own: {@link #tick} is called every {@link #interval()} by the maintenance thread, whose state this is.
+ * Decides when history is old enough to be compacted, and proposes the compaction (etcd:
+ * server/etcdserver/api/v3compactor).
+ * <p>Confined to the maintenance thread, which calls {@link #tick} every {@link #interval()}.
  */
 public final class AutoCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
@@ -47,7 +47,9 @@ public final class AutoCompactor {
         this.compact = compact;
     }
 
-    /** Time between two ticks; zero when nothing is to be compacted by itself. */
+    /**
+     * The tick interval; zero if auto-compaction is disabled.
+     */
     public Duration interval() {
         if (policy instanceof AutoCompaction.Periodic periodic) {
             return compactionInterval(periodic).dividedBy(RETRIES_PER_INTERVAL);

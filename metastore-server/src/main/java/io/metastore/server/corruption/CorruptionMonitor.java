@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader: compares members again and again, and raises CORRUPT for who differs (etcd: server/etcdserver/corrupt.go). Its
- * ticks come from the maintenance thread and do not wait: a comparison that is not over yet lets a tick pass.
+ * On the leader, periodically compares the members' hashes and raises CORRUPT for those that differ
+ * (etcd: server/etcdserver/corrupt.go). Ticks come from the maintenance thread and never block; a
+ * tick is skipped while a comparison is running.
  */
 public final class CorruptionMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(CorruptionMonitor.class);
@@ -35,7 +36,7 @@ public final class CorruptionMonitor {
     private CompletableFuture<?> compactions = CompletableFuture.completedFuture(null);
 
     /**
-     * @param submit has a command agreed on
+     * @param submit proposes a command
      */
     public CorruptionMonitor(
             long self,
@@ -57,7 +58,9 @@ public final class CorruptionMonitor {
         }
     }
 
-    /** Maintenance thread: starts a comparison of what compactions left hashes of, on the leader. */
+    /**
+     * Maintenance thread: starts a comparison of the compaction hashes, on the leader.
+     */
     public void compareCompactions() {
         if (compactions.isDone()) {
             compactions = ifLeader(
@@ -71,7 +74,7 @@ public final class CorruptionMonitor {
             return CompletableFuture.completedFuture(null);
         }
         return comparison.get().exceptionally(failure -> {
-            LOG.warn("members not compared what={} reason={}", what, String.valueOf(failure.getMessage()));
+            LOG.warn("corruption check did not complete what={} reason={}", what, String.valueOf(failure.getMessage()));
             return null;
         });
     }

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares what this member has on disk with what the others have, before it votes or serves (etcd:
- * server/etcdserver/corrupt.go, InitialCheck). Who does not answer, or no longer has that revision, does not count.
+ * Compares this member's stored data with its peers' before it votes or serves (etcd:
+ * server/etcdserver/corrupt.go, InitialCheck). Peers that do not respond or no longer have the
+ * revision are ignored.
  */
 public final class InitialCheck {
     private static final Logger LOG = LoggerFactory.getLogger(InitialCheck.class);
@@ -19,9 +20,9 @@ public final class InitialCheck {
     private InitialCheck() {}
 
     /**
-     * Waits for the others as long as a connection and their answers may take.
-     *
-     * @throws StartException if another has a different hash of the same revision under the same compact revision
+     * Runs the check, waiting up to the connect and request timeouts.
+     * @throws StartException if a peer has a different hash for the same revision and compact
+     * revision
      */
     public static void run(long self, StateMachine state, PeerHashes hashes)
             throws StartException, InterruptedException, ExecutionException {

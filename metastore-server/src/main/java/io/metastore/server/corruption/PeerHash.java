@@ -3,7 +3,9 @@ package io.metastore.server.corruption;
 import io.metastore.api.EtcdError;
 import org.jspecify.annotations.Nullable;
 
-/** The answer of another member that was asked for the hash of a revision. */
+/**
+ * A peer's response to a hash request.
+ */
 sealed interface PeerHash {
 
     long member();

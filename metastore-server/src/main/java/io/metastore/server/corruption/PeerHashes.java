@@ -19,8 +19,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Hashes of this member and of others (etcd: server/etcdserver/corrupt.go, getPeerHashKVs and hashKVHandler). Any thread; hashes
- * are made on the {@code admin} thread alone.
+ * Computes the local KV hash and fetches those of peers (etcd: server/etcdserver/corrupt.go,
+ * getPeerHashKVs and hashKVHandler). Thread-safe; hashes are computed only on the {@code admin}
+ * thread.
  */
 public final class PeerHashes {
     private static final String HASH_KV = "HashKV";
@@ -31,10 +32,9 @@ public final class PeerHashes {
     private final Duration timeout;
 
     /**
-     * Answers others from now on.
-     *
-     * @param admin may wait for the disk
-     * @param timeout for an answer of another member
+     * Starts serving peers' hash requests.
+     * @param admin may block on disk I/O
+     * @param timeout the timeout of a request to a peer
      */
     public PeerHashes(StateMachine state, PeerNetwork peers, Executor admin, Duration timeout) {
         this.state = state;

@@ -9,11 +9,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a comparison by the leader has shown.
- *
- * @param accused the members that differ; 0 for the whole cluster, where nobody can say who is right
- * @param complete whether nothing is left to find out: all were asked and agree, or somebody is accused
- * @param why for the log; empty if all agree
+ * The result of the leader's hash comparison.
+ * @param accused the members that differ; 0 means the whole cluster, if the correct hash cannot be
+ * determined
+ * @param complete whether the result is conclusive: all members responded and match, or a mismatch
+ * was found
+ * @param why the reason to log; empty if all match
  */
 record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
     /** Stands for the whole cluster. */

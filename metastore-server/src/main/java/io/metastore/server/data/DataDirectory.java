@@ -18,16 +18,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's directory, held by one process at a time.
+ * A member's data directory, locked by one process at a time.
  *
  * <pre>
- * member/lock        locked while a process serves from here
- * member/identity    who this is: cluster id, member id, format
- * member/new         there until the member serves for the first time
- * member/lost        there when a member that was alone has turned out to have lost its data
+ * member/lock        locked while a process uses the directory
+ * member/identity    cluster ID, member ID and format version
+ * member/new         exists until the member serves for the first time
+ * member/lost        exists if a member that started alone was found to have lost its data
  * member/snap        an empty file that makes etcd fail here, see {@link EtcdGuard}
  * member/state/      the state database
- * member/raft/       log/, or a link to where it is, meta/, snapshot/
+ * member/raft/       log/ (or a symlink to it), meta/, snapshot/
  * restoring/         exists while a snapshot restore is incomplete
  * </pre>
  */
@@ -46,10 +46,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Makes the directory where it is missing, closes it to others, and locks it.
-     *
-     * @throws StartException if another process holds it, it belongs to etcd, a restore into it is incomplete, or its
-     *     permissions cannot be restricted
+     * Creates the directory if needed, restricts it to its owner, and locks it.
+     * @throws StartException if another process holds it, it belongs to etcd, a restore into it is
+     * incomplete, or its permissions cannot be restricted
      */
     public static DataDirectory open(Path directory) throws StartException {
         Path member = directory.resolve("member");
@@ -126,17 +125,16 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Has the raft log kept elsewhere, if this is the first start: in a directory of this member's own, to which a link leads from
-     * here.
-     *
-     * @param walDir where members keep their logs; empty if the log is to stay where it is
-     * @throws StartException if the log is in another place already or in use, or the disk that it is on is not there
+     * On the first start, places the Raft log in a per-member subdirectory of {@code walDir} and
+     * symlinks it from the data directory.
+     * @param walDir the parent of members' log directories; empty to leave the log where it is
+     * @throws StartException if the log is already elsewhere, is in use, or its disk is missing
      */
     public void keepLogIn(Optional<Path> walDir, long memberId) throws StartException {
         Path log = log();
         try {
             if (Files.isSymbolicLink(log) && !Files.isDirectory(log)) {
-                throw new StartException("the raft log is not there: %s leads to %s, which is missing"
+                throw new StartException("the raft log is not there: %s links to %s, which is missing"
                         .formatted(log, Files.readSymbolicLink(log)));
             }
             if (walDir.isPresent() && !isInside(walDir.get())) {
@@ -146,7 +144,7 @@ public final class DataDirectory implements AutoCloseable {
                 } else if (!Files.isDirectory(place) || !Files.isSameFile(log, place)) {
                     throw new StartException("--wal-dir cannot be changed: the raft log of this member is in %s"
                                     .formatted(log.toRealPath())
-                            + "; to move it, move that directory to %s, where nothing may be yet,".formatted(place)
+                            + "; to move it, move that directory to %s, which must not exist yet,".formatted(place)
                             + " and put a link to it at %s".formatted(log));
                 }
             }
@@ -164,7 +162,9 @@ public final class DataDirectory implements AutoCloseable {
         return isWithin(walDir, member);
     }
 
-    /** Whether a path leads into a directory, or to it, as the two are written. */
+    /**
+     * Whether a path equals or lies below a directory. Symlinks are not resolved.
+     */
     public static boolean isWithin(Path path, Path directory) {
         return path.toAbsolutePath()
                 .normalize()
@@ -174,8 +174,8 @@ public final class DataDirectory implements AutoCloseable {
     private void linkLogTo(Path place) throws IOException, StartException {
         if (!hasLog() && isInUse(place)) {
             throw new StartException(
-                    "%s holds the raft log of a member whose data directory is not here:".formatted(place)
-                            + " bring that back, or remove the log if the member is gone for good");
+                    "%s holds the raft log of a member whose data directory is missing:".formatted(place)
+                            + " restore that directory, or delete the log if the member was removed permanently");
         }
         make(place);
         requireOwnerOnly(place);
@@ -236,7 +236,9 @@ public final class DataDirectory implements AutoCloseable {
         return member.resolve("raft");
     }
 
-    /** Where the raft log is, though perhaps by a link. */
+    /**
+     * The Raft log directory, which may be a symlink.
+     */
     public Path log() {
         return raft().resolve("log");
     }
@@ -249,17 +251,23 @@ public final class DataDirectory implements AutoCloseable {
         return member;
     }
 
-    /** Has a member ever started here? */
+    /**
+     * Whether a member has ever started in this directory.
+     */
     public boolean isFounded() {
         return Files.exists(identityFile());
     }
 
-    /** Whether a member has begun here without data, and has never served since: it is known only to itself. */
+    /**
+     * Whether the member started without data and has never served, so that no peer has seen it.
+     */
     public boolean isNew() {
         return Files.exists(newFile());
     }
 
-    /** Notes, to stay so after a power cut, that a member begins here without data. */
+    /**
+     * Durably records that the member starts without data.
+     */
     public void noteNew() throws IOException {
         if (!isNew()) {
             Files.createFile(newFile());
@@ -267,7 +275,9 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Notes, to stay so after a power cut, that the member serves: before others can hear of it. */
+    /**
+     * Durably records that the member serves. Call it before any peer can learn of that.
+     */
     public void noteServing() throws IOException {
         if (Files.deleteIfExists(newFile())) {
             force(member);
@@ -278,12 +288,18 @@ public final class DataDirectory implements AutoCloseable {
         return member.resolve("new");
     }
 
-    /** Whether others know the member as one that served with data which had been lost before any came here. */
+    /**
+     * Whether peers have reported that this member served with earlier data, which was lost before
+     * this directory was initialized.
+     */
     public boolean isLost() {
         return Files.exists(lostFile());
     }
 
-    /** Notes, to stay so after a power cut, that the member's data is gone, for what came here since is not that. */
+    /**
+     * Durably records that the member's earlier data is lost. The current contents do not replace
+     * it.
+     */
     public void noteLost() throws IOException {
         if (!isLost()) {
             Files.createFile(lostFile());
@@ -295,7 +311,9 @@ public final class DataDirectory implements AutoCloseable {
         return member.resolve("lost");
     }
 
-    /** Has a member ever taken part from here? Before it does it has a log, though an empty one. */
+    /**
+     * Whether the member may have taken part in Raft. Its log is created, empty, before it does.
+     */
     public boolean hasLog() {
         return Files.exists(raft());
     }

@@ -14,15 +14,17 @@ import java.util.Locale;
 import java.util.Properties;
 import java.util.zip.CRC32C;
 
-/** Who a data directory belongs to; written and synced before the member first votes or serves, never after that. */
+/**
+ * The cluster and member that own a data directory. Written and fsynced once, before the member
+ * first votes or serves.
+ */
 public record Identity(long clusterId, long memberId) {
     /** 2: the raft log knows members by their ids. */
     private static final int FORMAT = 2;
 
     /**
-     * Reads the identity of a founded directory.
-     *
-     * @throws StartException if it is damaged, or of a format that this version does not know
+     * Reads the identity of an initialized directory.
+     * @throws StartException if it is corrupt or has an unsupported format
      */
     public static Identity read(DataDirectory directory) throws StartException {
         Path file = directory.identityFile();
@@ -34,7 +36,7 @@ public record Identity(long clusterId, long memberId) {
             if (format > FORMAT) {
                 throw new StartException(String.format(
                         Locale.ROOT,
-                        "%s is of format %d, this version knows formats up to %d: start it with a newer version",
+                        "%s has format %d, this version supports formats up to %d: start it with a " + "newer version",
                         file,
                         format,
                         FORMAT));
@@ -42,7 +44,8 @@ public record Identity(long clusterId, long memberId) {
             if (format < FORMAT) {
                 throw new StartException(String.format(
                         Locale.ROOT,
-                        "%s is of format %d, this version knows format %d only: its raft log names members by address",
+                        "%s has format %d, this version supports format %d only: its raft log names "
+                                + "members by address",
                         file,
                         format,
                         FORMAT));
@@ -53,7 +56,7 @@ public record Identity(long clusterId, long memberId) {
             // Earlier versions wrote no checksum. A file that is cut short has none either, and perhaps half an id.
             if (!text.endsWith("\n")
                     || !properties.getProperty("checksum", identity.checksum()).equals(identity.checksum())) {
-                throw new StartException("identity file %s is damaged: it is not what was written".formatted(file));
+                throw new StartException("identity file %s is damaged: truncated or checksum mismatch".formatted(file));
             }
             return identity;
         } catch (IOException | IllegalArgumentException damaged) {
@@ -61,7 +64,9 @@ public record Identity(long clusterId, long memberId) {
         }
     }
 
-    /** Writes the identity so that it survives a power cut. */
+    /**
+     * Writes and fsyncs the identity.
+     */
     public void write(DataDirectory directory) throws StartException {
         String text = String.format(
                 Locale.ROOT,

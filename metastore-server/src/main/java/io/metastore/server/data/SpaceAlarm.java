@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses requests that would grow the store past its quota or its disk, and raises the replicated NOSPACE alarm when it
- * does (etcd: server/etcdserver/api/v3rpc/quota.go).
+ * Rejects requests that would grow the store past its quota or its disk, and raises the replicated
+ * NOSPACE alarm when it does (etcd: server/etcdserver/api/v3rpc/quota.go).
  */
 public final class SpaceAlarm {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceAlarm.class);
@@ -32,7 +32,10 @@ public final class SpaceAlarm {
     /** Set from when it is logged until the alarm is agreed on: without a leader it is tried for each refused request. */
     private final AtomicBoolean told = new AtomicBoolean();
 
-    /** @param diskFull whether a disk of this member has too little room for writes that grow the data */
+    /**
+     * @param diskFull whether a disk of this member has too little space for writes that grow the
+     * data
+     */
     public SpaceAlarm(
             StateMachine state,
             Quota quota,
@@ -46,15 +49,16 @@ public final class SpaceAlarm {
         this.quota = quota;
     }
 
-    /** Is there room for what the command may add, by etcd's rule? */
+    /**
+     * Whether the command fits within the quota, by etcd's cost estimate.
+     */
     public boolean fits(Command command) {
         return quota.hasSpaceFor(command) && (!diskFull.getAsBoolean() || command.spaceCost() == 0);
     }
 
     /**
-     * Lets a command pass for which there is room.
-     *
-     * @throws io.metastore.api.EtcdException NO_SPACE, and the alarm is on its way
+     * Rejects a command that does not fit.
+     * @throws io.metastore.api.EtcdException NO_SPACE, after proposing the alarm
      */
     public void check(Command command) {
         if (!fits(command)) {
@@ -64,8 +68,9 @@ public final class SpaceAlarm {
     }
 
     /**
-     * Has the alarm raised for as long as the disk is too full, though nobody may write here: what others take fills it
-     * too. Called again and again, as there may be no leader now, or the alarm be disarmed too early.
+     * Raises the alarm while the disk is nearly full, even without local client writes, because
+     * replicated writes fill it too. Call it periodically: there may be no leader now, or the alarm
+     * may be disarmed too early.
      */
     public void follow() {
         if (diskFull.getAsBoolean()) {
@@ -73,7 +78,10 @@ public final class SpaceAlarm {
         }
     }
 
-    /** Has this member's alarm agreed on, unless it stands already; completes when it does, or cannot be agreed on. */
+    /**
+     * Proposes this member's alarm unless it is active. Completes when the alarm is committed or
+     * the proposal fails.
+     */
     public CompletableFuture<?> raise() {
         if (isRaised()) {
             return CompletableFuture.completedFuture(null);

@@ -10,9 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the room left where a member writes, so that growing writes are refused before the disk is full.
- *
- * <p>Looked at about once a second by the maintenance thread; read by all.
+ * Monitors free disk space, so that writes that grow the data are rejected before the disk is full.
+ * <p>The maintenance thread polls about once per second. Any thread may read the result.
  */
 public final class SpaceGuard {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
@@ -33,9 +32,9 @@ public final class SpaceGuard {
     }
 
     /**
-     * Wants 5 % of each file system free and 512 MiB, but never more than an eighth of a small file system.
-     *
-     * @param directories on one file system or several
+     * Requires 5% of each file system and at least 512 MiB to be free, but never more than an
+     * eighth of a small file system.
+     * @param directories may be on different file systems
      */
     public static SpaceGuard of(Path... directories) throws IOException {
         List<Place> places = new ArrayList<>();
@@ -47,7 +46,9 @@ public final class SpaceGuard {
         return new SpaceGuard(places);
     }
 
-    /** Looks again. */
+    /**
+     * Polls the free space.
+     */
     public void check() {
         try {
             Shortage shortage = shortage();
@@ -61,7 +62,7 @@ public final class SpaceGuard {
                         shortage.place().leastFreeBytes());
             }
         } catch (IOException failure) {
-            LOG.warn("cannot tell the free space of {}", watched, failure);
+            LOG.warn("cannot determine the free space of {}", watched, failure);
         }
     }
 
@@ -76,17 +77,22 @@ public final class SpaceGuard {
         return null;
     }
 
-    /** Was there too little room for writes that grow the data, when it was last looked at? */
+    /**
+     * Whether the last poll found too little space for writes that grow the data.
+     */
     public boolean isFull() {
         return full;
     }
 
-    /** Looks by itself, for what must not begin on a disk that has filled up since. False if nobody can tell. */
+    /**
+     * Checks the free space now, for work that must not start if the disk has filled since the last
+     * poll. Returns false if it is unknown.
+     */
     public boolean hasRoomNow() {
         try {
             return shortage() == null;
         } catch (IOException failure) {
-            LOG.warn("cannot tell the free space of {}", watched, failure);
+            LOG.warn("cannot determine the free space of {}", watched, failure);
             return false;
         }
     }

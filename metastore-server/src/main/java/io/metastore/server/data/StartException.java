@@ -1,6 +1,8 @@
 package io.metastore.server.data;
 
-/** Why a member does not start; the message is for the operator. */
+/**
+ * A member cannot start. The message is for the operator.
+ */
 public final class StartException extends Exception {
     private static final long serialVersionUID = 1;
 

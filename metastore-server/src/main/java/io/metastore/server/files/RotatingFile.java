@@ -30,12 +30,12 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log file that is set aside when it is full: {@code etcd.log} becomes {@code etcd-2026-01-31T23-59-59.000.log} and a new
- * one begins, as etcd's do (lumberjack.v2). A line is never split over two files. A first file is its owner's alone; those
- * after it are whose it was. What is no file but a pipe is written to and never set aside.
- *
- * <p>Written by one thread at a time. What is set aside is compressed and thinned out on a thread of its own: whoever logs
- * does not wait for that.
+ * A log file with size-based rotation as in etcd (lumberjack.v2): {@code etcd.log} is renamed to
+ * {@code etcd-2026-01-31T23-59-59.000.log} and a new file starts. Lines never span files. The first
+ * file is owner-only, and later ones inherit the previous file's access rights. A pipe is never
+ * rotated.
+ * <p>Not thread-safe. A background thread compresses and prunes rotated files, so logging does not
+ * wait for that.
  */
 public final class RotatingFile extends OutputStream {
     private static final DateTimeFormatter SET_ASIDE_AT =
@@ -173,7 +173,7 @@ public final class RotatingFile extends OutputStream {
             }
         } catch (IOException failure) {
             // The log itself cannot be used to tell; it goes on.
-            System.err.println("log files of " + file + " not tidied: " + failure);
+            System.err.println("log files of " + file + " could not be compressed or pruned: " + failure);
         }
     }
 

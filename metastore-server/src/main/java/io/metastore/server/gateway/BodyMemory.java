@@ -3,8 +3,8 @@ package io.metastore.server.gateway;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Memory for requests that have yet to come in whole, of all connections together: each may be long, and whoever sends it may
- * take his time. Any thread.
+ * Limits the memory of partly received requests across all connections, because they may be large
+ * and their senders slow. Thread-safe.
  */
 final class BodyMemory {
     /** What is smaller is not counted. */

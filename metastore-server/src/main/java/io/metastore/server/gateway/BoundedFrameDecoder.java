@@ -4,7 +4,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.util.ReferenceCountUtil;
 
-/** Reads the frames of a WebSocket. What it holds of one that has yet to come in whole counts in {@link BodyMemory}. */
+/**
+ * Decodes WebSocket frames and charges partly received ones to {@link BodyMemory}.
+ */
 final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
     private final BodyMemory memory;
     private final Runnable noRoom;

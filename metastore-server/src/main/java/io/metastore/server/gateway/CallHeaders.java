@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of a request's headers goes into the call (grpc-gateway: runtime/context.go): {@code Authorization},
- * {@code Grpc-Metadata-*} and the deadline. grpc-gateway passes on more, which no service of etcd's looks at.
- *
+ * The HTTP headers that are forwarded to the gRPC call (grpc-gateway: runtime/context.go): {@code
+ * Authorization}, {@code Grpc-Metadata-*} and the deadline. grpc-gateway forwards more, but no etcd
+ * service reads them.
  * @param metadata sent with the call
  * @param options of the call: its deadline
  */

@@ -4,8 +4,8 @@ import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
 
 /**
- * The JSON gateway. What it calls are this member's own services, over a channel in process, so that every check applies as
- * to any other client.
+ * The JSON gateway. It calls this member's services over an in-process channel, so all the usual
+ * checks apply.
  */
 public final class Gateway {
     /** As in requests over gRPC. */
@@ -25,12 +25,13 @@ public final class Gateway {
     record Parts(Channel member, int maxMessageBytes, int maxBodyBytes, BodyMemory bodies, ResponseMemory memory) {}
 
     /**
-     * A gateway to a member.
-     *
-     * @param member the way to its services
-     * @param maxMessageBytes largest request message
-     * @param transportLimitBytes largest message that is read whole, so that its refusal can tell its size
-     * @param answerBytes for large answers, together; half as much is for requests that have yet to come in whole
+     * Creates a gateway.
+     * @param member the channel to the member's services
+     * @param maxMessageBytes the maximum request size
+     * @param transportLimitBytes the largest message that is read completely, so that the error can
+     * state its size
+     * @param answerBytes the total memory for large responses; half as much is allowed for partly
+     * received requests
      */
     public Gateway(Channel member, int maxMessageBytes, int transportLimitBytes, long answerBytes) {
         // Base64 makes four bytes of three.
@@ -43,12 +44,18 @@ public final class Gateway {
                 new ResponseMemory(answerBytes));
     }
 
-    /** Serves the requests of one HTTP/1 connection below {@code /v3/}, and lets all others pass. */
+    /**
+     * Creates a handler that serves one HTTP/1 connection's requests under {@code /v3/} and passes
+     * on the rest.
+     */
     public ChannelHandler newHandler() {
         return new GatewayHandler(parts);
     }
 
-    /** Makes what the first request would else wait for, and with it all others of its event loop. Slow; any thread. */
+    /**
+     * Does the initialization that would otherwise block the first request and its event loop.
+     * Slow; thread-safe.
+     */
     public static void prepare() {
         var unused = Routes.ofEtcd();
     }

@@ -20,13 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One call through the gateway.
- *
- * <p>States: READING, until the request is whole, which for methods that take many requests is at once; CALLING, until the
- * service has ended the call; ENDED. All fields belong to the connection's event loop; what gRPC tells comes in on any
- * thread and is handed over to it.
- *
- * <p>A stream of answers is asked for one by one, and only while the client takes what was sent before; requests are handed
- * on only while the service takes them.
+ * <p>States: READING until the request is complete (skipped for client-streaming methods), CALLING
+ * until the service closes the call, then ENDED. All fields are confined to the connection's event
+ * loop, to which gRPC callbacks are dispatched.
+ * <p>Both directions have flow control: responses are requested one at a time while the client
+ * reads, and requests are forwarded only while the service accepts them.
  */
 final class GatewayCall extends ClientCall.Listener<InputStream> {
     /** What may wait here for a service that does not take requests, before reading stops; in bytes. */
@@ -137,7 +135,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     /** The client has gone away. */
     void cancel() {
         if (state == State.CALLING) {
-            call.cancel("the client has gone away", null);
+            call.cancel("the client disconnected", null);
         }
         finish();
     }

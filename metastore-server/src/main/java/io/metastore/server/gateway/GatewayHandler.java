@@ -16,8 +16,8 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the HTTP requests of a connection below {@code /v3/} into calls, one after another. Whoever is in front of it lets
- * the next request pass only when the one before is answered.
+ * Turns a connection's HTTP requests under {@code /v3/} into gRPC calls, one at a time. An earlier
+ * handler holds back each request until the previous response is sent.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class GatewayHandler extends ChannelInboundHandlerAdapter {

@@ -19,7 +19,9 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The answer to a request over HTTP/1: a body with a length, or a chunk for each line. */
+/**
+ * Writes an HTTP/1 response: a body with Content-Length, or one chunk per line.
+ */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class HttpResponseWriter implements ResponseSink {
     private final ChannelHandlerContext context;

@@ -7,7 +7,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 
-/** Failures of calls as HTTP tells them: a status, and a body with code and message (grpc-gateway: runtime/errors.go). */
+/**
+ * Maps a gRPC error to an HTTP status and a body with code and message (grpc-gateway:
+ * runtime/errors.go).
+ */
 public final class HttpStatus {
     public static final int OK = 200;
     private static final String DEADLINE_EXCEEDED = "context deadline exceeded";
@@ -38,7 +41,9 @@ public final class HttpStatus {
         return ofGrpc ? DEADLINE_EXCEEDED : description;
     }
 
-    /** The failure as an object. */
+    /**
+     * Formats the error as a JSON object.
+     */
     public static String json(Status status) {
         ByteBuf json = Unpooled.buffer();
         write(status, json, false);

@@ -1,6 +1,8 @@
 package io.metastore.server.gateway;
 
-/** A request that is no JSON, or not the JSON of its message. The text is the one that a client of etcd sees. */
+/**
+ * A request is not valid JSON or does not match its message type. The text matches etcd's.
+ */
 final class JsonException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -5,7 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Whole numbers in any form that JSON allows: {@code 10}, {@code 1e1}, {@code 1.0e1}. */
+/**
+ * Parses integers in any form that JSON allows: {@code 10}, {@code 1e1}, {@code 1.0e1}.
+ */
 final class JsonNumbers {
     private static final Pattern NUMBER = Pattern.compile("(-?)(0|[1-9][0-9]*)(?:\\.([0-9]+))?(?:[eE]([-+]?[0-9]+))?");
     private static final Pattern WORD = Pattern.compile("[-+._a-zA-Z0-9]+");

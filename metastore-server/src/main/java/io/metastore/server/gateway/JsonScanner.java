@@ -3,10 +3,10 @@ package io.metastore.server.gateway;
 import java.util.BitSet;
 
 /**
- * Finds where a JSON value ends, and refuses what is none with the words of Go's parser (Go: encoding/json/scanner.go). It
- * takes the bytes as they come in, in any pieces.
- *
- * <p>States: what may come next. Inside objects and arrays a stack of bits remembers which of the two is open.
+ * An incremental scanner that finds the end of a JSON value and rejects invalid input with Go's
+ * error messages (Go: encoding/json/scanner.go).
+ * <p>The state says which token may come next. A bit stack records whether each open level is an
+ * object or an array.
  */
 final class JsonScanner {
     private static final int MAX_DEPTH = 10_000;

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tokens of a value that {@link JsonScanner} has let through. What is refused here is what Go's protobuf refuses and its
- * JSON parser does not: text that is not Unicode (Go: protobuf/internal/encoding/json).
+ * Tokenizes a value that {@link JsonScanner} has accepted. It also rejects invalid Unicode, as Go's
+ * protobuf does but Go's JSON parser does not (Go: protobuf/internal/encoding/json).
  */
 final class JsonTokens {
     /** What a token is. Colons and commas are passed over: they are where they belong. */

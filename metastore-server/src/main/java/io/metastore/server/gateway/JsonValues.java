@@ -3,7 +3,9 @@ package io.metastore.server.gateway;
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
-/** The body of a request, as it comes in, taken apart into the JSON values that follow each other in it. */
+/**
+ * Incrementally splits a request body into consecutive JSON values.
+ */
 final class JsonValues {
     private static final int FIRST_BYTES = 256;
     private static final byte[] NONE = new byte[0];

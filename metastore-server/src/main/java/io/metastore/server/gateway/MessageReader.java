@@ -15,9 +15,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a message of JSON with the rules, and the words, of Go's protobuf where it discards what it does not know (Go:
- * protobuf/encoding/protojson): fields by either name, 64-bit numbers also as strings, bytes in either alphabet of base64
- * with or without padding, enums by name or number, unknown fields and names of enum values passed over.
+ * Parses JSON into a message with the rules and error texts of Go's protobuf with DiscardUnknown
+ * (Go: protobuf/encoding/protojson). It accepts proto or JSON field names, 64-bit numbers as
+ * strings, either base64 alphabet with or without padding, and enums by name or number. Unknown
+ * fields and enum names are skipped.
  */
 final class MessageReader {
     private static final BigInteger UINT64_MAX =

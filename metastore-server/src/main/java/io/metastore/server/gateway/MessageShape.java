@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What the mapping to JSON needs of a type of message, looked up once. */
+/**
+ * Cached metadata of a message type for the JSON mapping.
+ */
 final class MessageShape {
     /** A field and the type of its messages. */
     static final class Field {
@@ -80,12 +82,12 @@ final class MessageShape {
         private static void requireMapped(FieldDescriptor field) {
             switch (field.getType()) {
                 case BOOL, INT32, INT64, UINT32, UINT64, STRING, BYTES, ENUM, MESSAGE -> {}
-                default -> throw new IllegalStateException(field.getFullName() + " has a type without mapping to JSON");
+                default -> throw new IllegalStateException(field.getFullName() + " has a type without a JSON mapping");
             }
             boolean special = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
                     && field.getMessageType().getFullName().startsWith("google.protobuf.");
             if (field.isMapField() || special) {
-                throw new IllegalStateException(field.getFullName() + " has a mapping to JSON of its own");
+                throw new IllegalStateException(field.getFullName() + " has a special JSON mapping");
             }
         }
     }

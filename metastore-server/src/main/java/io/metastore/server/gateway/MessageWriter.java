@@ -11,8 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * Writes messages as JSON as Go's protobuf does with the names of the proto file (Go: protobuf/encoding/protojson): 64-bit
- * numbers as strings, bytes in padded base64, enums by name, what is unset left out, and no space anywhere.
+ * Writes messages as JSON like Go's protobuf with proto field names (Go:
+ * protobuf/encoding/protojson): 64-bit numbers as strings, bytes in padded base64, enums by name,
+ * no unset fields and no whitespace.
  */
 final class MessageWriter {
     private static final byte[] TRUE = ascii("true");

@@ -15,8 +15,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Memory for large answers in one piece: as a message on the heap, then as JSON outside of it, until the client has it.
- * How much that is can be told from the bytes, before anything is made of them. Any thread.
+ * Limits the memory of large unary responses, which are held as a message on the heap and then as
+ * JSON in direct memory until the client has read them. The amount is computed from the encoded
+ * bytes before parsing. Thread-safe.
  */
 final class ResponseMemory {
     /** What is smaller is not counted. */

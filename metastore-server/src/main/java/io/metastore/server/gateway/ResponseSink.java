@@ -4,7 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the answer to one call to its client: one body, or lines until the end. On the connection's event loop. */
+/**
+ * Delivers a call's response to its client, as one body or a stream of lines. Confined to the
+ * connection's event loop.
+ */
 interface ResponseSink {
     ByteBuf buffer(int bytes);
 

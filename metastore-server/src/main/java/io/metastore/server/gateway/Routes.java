@@ -23,7 +23,9 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Which method is called by which path: the {@code google.api.http} annotations of etcd's services. */
+/**
+ * Maps paths to methods according to the {@code google.api.http} annotations of etcd's services.
+ */
 final class Routes {
     private static final List<ServiceDescriptor> SERVICES = List.of(
             KVGrpc.getServiceDescriptor(),

@@ -33,8 +33,9 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call over a WebSocket: each message is a request, each line of the answer a message (etcd uses
- * tmc/grpc-websocket-proxy). A token comes in the protocol, {@code Bearer, <token>}, or in the cookie {@code token}.
+ * A call over a WebSocket: each message is a request, and each response line is a message (etcd
+ * uses tmc/grpc-websocket-proxy). A token comes in the subprotocol, {@code Bearer, <token>}, or in
+ * the cookie {@code token}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class WebSocketCalls extends ChannelInboundHandlerAdapter implements ResponseSink {
@@ -197,7 +198,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
 
     private ChannelHandlerContext context() {
         if (context == null) {
-            throw new IllegalStateException("no WebSocket yet");
+            throw new IllegalStateException("the WebSocket is not open yet");
         }
         return context;
     }

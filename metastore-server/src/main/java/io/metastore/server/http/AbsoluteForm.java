@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Makes a request for {@code http://host/path}, as clients send it to proxies, one for {@code /path}. The host that it
- * names counts, not that of the headers (Go: net/http readRequest).
+ * Rewrites a proxy-style request for {@code http://host/path} to {@code /path}. The URL's host
+ * overrides the Host header (Go: net/http readRequest).
  */
 final class AbsoluteForm extends ChannelInboundHandlerAdapter {
     private static final Pattern SCHEME_AND_HOST = Pattern.compile("[A-Za-z][-+.A-Za-z0-9]*://([^/?]*)");

@@ -26,8 +26,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every HTTP request meets first (etcd: accessController in server/embed/serve.go): the old prefix of the gateway, the
- * list of names by which the server may be addressed without TLS, and who may call it from a browser.
+ * The first handler of every HTTP request (etcd: accessController in server/embed/serve.go). It
+ * handles the gateway's legacy prefix, the host whitelist for plaintext requests, and CORS.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class AccessController extends ChannelDuplexHandler {

@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What came out of the checks of {@code /livez} and {@code /readyz} (etcd: etcdhttp/health.go). Thread-safe. */
+/**
+ * Counts the check results of {@code /livez} and {@code /readyz} (etcd: etcdhttp/health.go).
+ * Thread-safe.
+ */
 public final class CheckCounts {
     private final Map<Tags, Integer> results = new ConcurrentHashMap<>();
     private final Map<Tags, LongAdder> totals = new ConcurrentHashMap<>();
@@ -18,7 +21,9 @@ public final class CheckCounts {
                 .increment();
     }
 
-    /** What came out of each last: 1 if it passed. */
+    /**
+     * The latest result of each check: 1 if it passed.
+     */
     public Map<Tags, Integer> results() {
         return results;
     }

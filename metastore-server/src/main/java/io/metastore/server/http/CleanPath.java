@@ -3,7 +3,9 @@ package io.metastore.server.http;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Paths as Go's HTTP server wants them: without empty and dotted parts (Go: net/http cleanPath). */
+/**
+ * Normalizes a path by removing empty and dot segments (Go: net/http cleanPath).
+ */
 final class CleanPath {
     private CleanPath() {}
 

@@ -8,8 +8,9 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What {@code /debug/vars} says: the variables of etcd's (Go: expvar) that a JVM has as well, by the same names. The command
- * line is left out: where this server is embedded it is that of somebody else's program.
+ * Serves {@code /debug/vars}: those of etcd's variables (Go: expvar) that have a JVM equivalent,
+ * under the same names. The command line is omitted, because in an embedded member it belongs to
+ * the host application.
  */
 final class DebugVars {
     private DebugVars() {}

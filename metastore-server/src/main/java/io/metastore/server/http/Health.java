@@ -18,7 +18,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/** Health checks of this member, which anybody may ask for (etcd: server/etcdserver/api/etcdhttp/health.go). */
+/**
+ * Health checks of this member, which need no authentication (etcd:
+ * server/etcdserver/api/etcdhttp/health.go).
+ */
 public final class Health {
     /** What can be asked for one by one; the order is that of answers. */
     enum Check {
@@ -49,9 +52,8 @@ public final class Health {
     private final Executor readers;
 
     /**
-     * Checks a member.
-     *
-     * @param readers for reads that must not come behind large ones
+     * Creates the health checks.
+     * @param readers runs reads that must not queue behind large ones
      */
     public Health(StateMachine state, RaftNode raft, ReadGate gate, long memberId, Executor readers) {
         this.state = state;
@@ -61,17 +63,23 @@ public final class Health {
         this.readers = readers;
     }
 
-    /** Answers of {@code /health} so far that were good. */
+    /**
+     * The number of successful {@code /health} checks.
+     */
     public long passed() {
         return passed.sum();
     }
 
-    /** Answers of {@code /health} so far that were not. */
+    /**
+     * The number of failed {@code /health} checks.
+     */
     public long failed() {
         return failed.sum();
     }
 
-    /** What came out of single checks. */
+    /**
+     * The results of individual checks.
+     */
     public CheckCounts checks() {
         return checks;
     }

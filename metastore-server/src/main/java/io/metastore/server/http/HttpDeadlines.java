@@ -15,12 +15,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends connections of HTTP/1.1, and streams of HTTP/2, on which a request does not come to its end, or none comes at all; an
- * answer may take as long as it needs. Sits behind the codec, and behind {@link OneRequestAtATime}.
- *
- * <p>States: READING, from the first byte expected, with a deadline that further bytes do not move; ANSWERING, without
- * one, until the client has taken the answer; then READING again, for as long as clients keep connections that they do not
- * use. A request that was answered before its end still has to end. One that is malformed is the last of its connection.
+ * Closes HTTP/1.1 connections and HTTP/2 streams that are idle or whose request does not complete
+ * in time. Responses have no deadline. It follows the codec and {@link OneRequestAtATime} in the
+ * pipeline.
+ * <p>States: READING starts when the first byte is expected, with a deadline that further bytes do
+ * not extend. ANSWERING has no deadline and lasts until the client has consumed the response.
+ * READING then resumes, with a timeout as long as clients keep idle connections. A request that got
+ * an early response must still complete. A malformed request is the last on its connection.
  */
 final class HttpDeadlines extends ChannelDuplexHandler {
     private static final long REQUEST_SECONDS = 30;

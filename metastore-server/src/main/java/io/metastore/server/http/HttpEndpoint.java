@@ -20,7 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The plain HTTP side of a port: what requests pass on their way to the gateway, or to the {@link RequestHandler}. */
+/**
+ * The HTTP pipeline of a port, which leads to the gateway or the {@link RequestHandler}.
+ */
 public final class HttpEndpoint implements ProtocolDetector.Http {
     private static final int MAX_BODY_BYTES = 2 << 20;
     private static final int MAX_HEADER_BYTES = 16 << 10;
@@ -43,10 +45,10 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     }
 
     /**
-     * All that clients may ask for.
-     *
-     * @param gateway makes the handler of a connection that serves what is below {@code /v3/} and lets the rest pass
-     * @param metrics their text; must not be made on the calling thread
+     * Serves all endpoints of a client port.
+     * @param gateway creates a per-connection handler that serves {@code /v3/} and passes on other
+     * requests
+     * @param metrics renders the metrics; must not do so on the calling thread
      */
     public static HttpEndpoint ofClients(
             Health health,
@@ -57,7 +59,9 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
         return new HttpEndpoint(new RequestHandler(health, metrics, reports), access, gateway);
     }
 
-    /** Metrics and health alone, for {@code --listen-metrics-urls}. */
+    /**
+     * Serves only metrics and health, for {@code --listen-metrics-urls}.
+     */
     public static HttpEndpoint ofMetrics(Health health, Supplier<CompletableFuture<String>> metrics) {
         return new HttpEndpoint(new RequestHandler(health, metrics, null), null, null);
     }
@@ -103,7 +107,10 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
                     }
                 }))
                 .addLast(new ChannelInboundHandlerAdapter() {
-                    /** Mostly of a connection that was reset; what nobody takes is logged with its whole stack. */
+                    /**
+                     * Usually a connection reset. Netty would log an unhandled exception with its
+                     * full stack trace.
+                     */
                     @Override
                     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
                         context.close();

@@ -12,9 +12,9 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Lets a request of a connection pass when the one before it is answered, so that clients which do not wait for their
- * answers get them in order, and only while the client takes its answers, which would else pile up here. What waits meanwhile is
- * what one read brought.
+ * Serializes pipelined HTTP requests so that responses stay in order. The next request proceeds
+ * only after the previous response, and only while the client reads, because responses would
+ * otherwise accumulate. At most one socket read of requests is buffered.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // whoever wrote has the promise
 final class OneRequestAtATime extends ChannelDuplexHandler {

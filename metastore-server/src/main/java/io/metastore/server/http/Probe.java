@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /livez} and {@code /readyz}, whole or one check of them (etcd: server/etcdserver/api/etcdhttp/health.go).
- *
- * @param type that of the whole: livez or readyz
+ * {@code /livez} and {@code /readyz}, with all checks or a single one (etcd:
+ * server/etcdserver/api/etcdhttp/health.go).
+ * @param type livez or readyz
  */
 record Probe(String type, List<Check> checks, boolean whole) {
     private static final Logger LOG = LoggerFactory.getLogger(Probe.class);

@@ -36,8 +36,9 @@ import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers requests by their path: {@code /health}, {@code /livez}, {@code /readyz}, {@code /version}, {@code /metrics},
- * {@code /debug/vars} (etcd: server/etcdserver/api/etcdhttp), and our own {@link Reports}. One serves all connections.
+ * Routes requests by path: {@code /health}, {@code /livez}, {@code /readyz}, {@code /version},
+ * {@code /metrics}, {@code /debug/vars} (etcd: server/etcdserver/api/etcdhttp), and our own {@link
+ * Reports}. One instance serves all connections.
  */
 @Sharable
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection

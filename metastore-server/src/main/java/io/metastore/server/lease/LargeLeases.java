@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader: leases with so many keys that members may lack the memory to delete them in one revision. When the time of one is
- * over its keys go first, in parts, and the lease when they are gone. One lease at a time; the lease thread.
+ * On the leader, expires leases with so many keys that members may lack the memory to delete them
+ * in one revision. It deletes the keys in chunks before the lease is revoked, one lease at a time.
+ * Confined to the lease thread.
  */
 public final class LargeLeases {
     private static final Logger LOG = LoggerFactory.getLogger(LargeLeases.class);
@@ -36,10 +37,15 @@ public final class LargeLeases {
     /** A part is long enough with so many bytes of keys; it names each of them twice. */
     private static final long PART_BYTES = 256 << 10;
 
-    /** Where parts are proposed. */
+    /**
+     * Proposes the chunk deletions.
+     */
     public interface Log {
 
-        /** Has this member propose a command as the leader of a term, or nobody; completes when it is applied here. */
+        /**
+         * Proposes a command only if this member leads in the given term. Completes when it is
+         * applied locally.
+         */
         CompletableFuture<Void> submit(Command command, long term);
     }
 
@@ -58,23 +64,30 @@ public final class LargeLeases {
         this(leases, log, MOST_KEYS);
     }
 
-    /** @param mostKeys up to so many keys go with their lease */
+    /**
+     * @param mostKeys the maximum number of keys deleted together with their lease
+     */
     LargeLeases(Lessor leases, Log log, int mostKeys) {
         this.leases = leases;
         this.log = log;
         this.mostKeys = mostKeys;
     }
 
-    /** How many keys the lease has, if it can end with them; less than 0 if it cannot yet. */
+    /**
+     * Returns the lease's key count, or a negative number if it still has too many to revoke at
+     * once.
+     */
     long keysToEndWith(long id) {
         RangeSize size = leases.sizeOf(id, mostKeys + 1L);
         return size.keys() > mostKeys || size.keyBytes() > MOST_KEY_BYTES ? -1 : size.keys();
     }
 
-    /** Begins to delete the keys of a lease whose time is over, unless those of another are being deleted. */
+    /**
+     * Starts deleting the keys of an expired lease, unless another lease is in progress.
+     */
     void empty(long id, long inTerm) {
         if (lease == Lease.NONE || inTerm != term) {
-            LOG.info("a lease with very many keys ends in parts id={}", Long.toHexString(id));
+            LOG.info("deleting the keys of a large expired lease in chunks id={}", Long.toHexString(id));
             lease = id;
             term = inTerm;
             last = null;
@@ -83,9 +96,8 @@ public final class LargeLeases {
     }
 
     /**
-     * Proposes the next part if one is due.
-     *
-     * @param done run when it is applied, or has failed; on any thread
+     * Proposes the next chunk if one is due.
+     * @param done runs on any thread when the chunk is applied or has failed
      */
     void follow(long inTerm, Runnable done) {
         if (lease == Lease.NONE || !part.isDone()) {

@@ -3,18 +3,25 @@ package io.metastore.server.lease;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** What the keeper needs to know of raft. */
+/**
+ * The leadership state that {@link LeaseKeeper} needs from Raft.
+ */
 public interface Leader {
 
-    /** The term in which this member leads and has applied all that came before; empty if it does not. */
+    /**
+     * The current term if this member is the leader and has applied all entries of earlier terms;
+     * otherwise empty.
+     */
     OptionalLong readyTerm();
 
     /**
-     * Asks the others whether this member still leads. Completes when it does and has applied everything committed before
-     * the question; inline where there is nobody to ask.
+     * Confirms leadership with a quorum. Completes once everything committed before the call is
+     * also applied; inline if there are no peers to contact.
      */
     CompletableFuture<Void> confirm();
 
-    /** As {@link #confirm}, whatever has yet to be applied. */
+    /**
+     * Like {@link #confirm}, but does not wait for entries to be applied.
+     */
     CompletableFuture<Void> confirmLead();
 }

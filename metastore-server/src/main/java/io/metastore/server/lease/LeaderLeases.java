@@ -19,11 +19,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases at whatever member they are asked about: the leader's keeper answers, here or over there. Renewing twice does no harm,
- * so a question is repeated until the request's time is over (etcd: v3_server.go, LeaseRenew).
+ * Routes renewals and TTL queries to the leader's keeper, local or remote. Renewal is idempotent,
+ * so requests are retried until they time out (etcd: v3_server.go, LeaseRenew).
  */
 public final class LeaderLeases implements LeaseAuthority {
-    /** Between two calls of {@link #retry}. */
+    /**
+     * The interval between calls of {@link #retry}.
+     */
     public static final Duration RETRY_PAUSE = Duration.ofMillis(50);
 
     private static final String RENEW = "LeaseRenew";
@@ -38,7 +40,7 @@ public final class LeaderLeases implements LeaseAuthority {
     private final Queue<Question> waiting = new ConcurrentLinkedQueue<>();
 
     /**
-     * @param timeout of a request
+     * @param timeout the request timeout
      */
     public LeaderLeases(LeaseKeeper keeper, RaftNode raft, PeerNetwork peers, Duration timeout) {
         this.keeper = keeper;
@@ -81,7 +83,10 @@ public final class LeaderLeases implements LeaseAuthority {
         });
     }
 
-    /** Asks again what the leader has not answered, all of it together: without one, thousands may wait. */
+    /**
+     * Retries all pending requests in one pass, because thousands may be waiting while there is no
+     * leader.
+     */
     public void retry() {
         for (int left = waiting.size(); left > 0; left--) {
             Question next = waiting.poll();

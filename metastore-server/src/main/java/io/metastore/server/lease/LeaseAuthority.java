@@ -2,22 +2,25 @@ package io.metastore.server.lease;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Who counts the time of leases: this member's {@link LeaseKeeper} while it leads, else the way to the one who does. */
+/**
+ * The source of lease TTLs: the local {@link LeaseKeeper} on the leader, otherwise a proxy to the
+ * leader.
+ */
 public interface LeaseAuthority {
 
     /**
-     * Gives a lease its full time again.
-     *
-     * @return the seconds it has now; 0 if there is no such lease or its time was over
+     * Resets a lease to its full TTL.
+     * @return the new TTL in seconds; 0 if the lease does not exist or has expired
      */
     CompletableFuture<Long> renew(long id);
 
-    /** How long the lease will live if nobody renews it; renews nothing. */
+    /**
+     * Returns the remaining TTL without renewing the lease.
+     */
     CompletableFuture<LeaseTime> timeToLive(long id);
 
     /**
-     * What is left of a lease.
-     *
+     * The remaining and granted TTL of a lease.
      * @param ttlSeconds rounded down; {@link #UNKNOWN}'s if there is no such lease
      */
     record LeaseTime(long ttlSeconds, long grantedSeconds) {

@@ -29,15 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * On the leader: renews leases, and proposes the end of those whose time is over. It revokes nothing by itself; a lease is
- * gone when the log says so.
- *
- * <p>IDLE while another member leads or this one has not yet applied what came before its term. COUNTING otherwise: the
- * queue is promoted once for each term. {@link #leadershipChanged} ends COUNTING at once, on whatever thread it comes.
- *
- * <p>Rounds run on the thread {@code lease}; {@link #renew} and {@link #timeToLive} on any. Before a renewal is promised or
- * an end proposed the others confirm that this member still leads, since one that was paused cannot know; and an end that
- * is overtaken by an election is void, as it carries the term.
+ * Lease renewal and expiry on the leader. It only proposes revocations; a lease is deleted when the
+ * log entry is applied.
+ * <p>The keeper is IDLE on a follower, and on a leader that has not applied the entries of earlier
+ * terms. Otherwise it is COUNTING, and promotes the expiry queue once per term. {@link
+ * #leadershipChanged} stops COUNTING immediately, from any thread.
+ * <p>Expiry rounds run on the {@code lease} thread; {@link #renew} and {@link #timeToLive} run on
+ * any. A paused leader may have been deposed, so a quorum confirms leadership before a renewal is
+ * acknowledged or an expiry proposed. An expiry carries its term and is ignored if an election
+ * overtakes it.
  */
 public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseKeeper.class);
@@ -79,20 +79,19 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     private long revokingSinceNanos;
 
     /**
-     * How time is counted.
-     *
-     * @param electionTimeout what a new leader adds to each lease, for the time in which nobody could renew it
-     * @param checkpoints whether the log is told every five minutes what is left of long leases, so that a new leader
-     *     does not start from their full time
+     * Lease timing settings.
+     * @param electionTimeout a new leader extends each lease by this, because clients could not
+     * renew during the election
+     * @param checkpoints whether the remaining TTL of long leases is replicated every five minutes,
+     * so that a new leader does not restart from the full TTL
      */
     public record Settings(Duration electionTimeout, boolean checkpoints) {}
 
     /**
-     * A keeper that has not started.
-     *
-     * @param large how leases end that have very many keys
+     * Creates a keeper without starting it.
+     * @param large expires leases that have very many keys
      * @param submit proposes a command
-     * @param replies runs what follows the end of a lease somebody still wanted to renew
+     * @param replies completes renewals that waited for their expired lease to be revoked
      */
     public LeaseKeeper(
             ExpiryQueue queue,
@@ -121,7 +120,9 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         started.start();
     }
 
-    /** Must be told before anything else follows from a change of leadership. Never blocks. */
+    /**
+     * Must be called before any other reaction to a leadership change. Never blocks.
+     */
     public void leadershipChanged() {
         if (leader.readyTerm().isEmpty()) {
             queue.demote();
@@ -130,7 +131,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     }
 
     /**
-     * A lease that is known does not wait for what has yet to be applied: that may take longer than the lease has (etcd:
+     * Renewing a known lease does not wait for the apply backlog, which may outlast the TTL (etcd:
      * v3_server.go, FastLeaseKeepAlive).
      */
     @Override
@@ -156,12 +157,16 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         });
     }
 
-    /** Leases that this member has renewed as leader. */
+    /**
+     * The number of renewals that this member has served as leader.
+     */
     public long renewals() {
         return renewals.sum();
     }
 
-    /** Leases that this member has ended as leader. */
+    /**
+     * The number of leases that this member has expired as leader.
+     */
     public long expirations() {
         return expirations.sum();
     }
@@ -206,7 +211,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 queue.demote();
             } else if (!term.equals(promotedTerm) || !queue.isPrimary()) {
                 queue.promote(settings.electionTimeout().toNanos());
-                LOG.info("counting lease time term={} leases={}", term.getAsLong(), queue.size());
+                LOG.info("started tracking lease expiry term={} leases={}", term.getAsLong(), queue.size());
             }
             promotedTerm = term;
             return term;

@@ -5,7 +5,9 @@ import io.metastore.raft.RaftNode;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** What raft knows of this member's leadership, as the keeper asks for it. */
+/**
+ * Adapts the Raft node to the {@link Leader} interface.
+ */
 public final class RaftLeader implements Leader {
     private final RaftNode raft;
 

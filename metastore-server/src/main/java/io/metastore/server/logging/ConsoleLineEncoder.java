@@ -2,7 +2,9 @@ package io.metastore.server.logging;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 
-/** Time, level, caller and message between tabs, then the fields as JSON: zap's console format. */
+/**
+ * zap's console format: tab-separated time, level, caller and message, then the fields as JSON.
+ */
 final class ConsoleLineEncoder extends LineEncoder {
     @Override
     void write(StringBuilder line, ILoggingEvent event, LogLine parts, String timestamp) {

@@ -4,7 +4,9 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
-/** Marks the last event of a process that ends because of it; SLF4J has no such level, etcd's logs have. */
+/**
+ * Marks an event that makes the process exit. etcd's logs have a fatal level, but SLF4J does not.
+ */
 public final class Fatal {
     public static final Marker MARKER = MarkerFactory.getMarker("FATAL");
 

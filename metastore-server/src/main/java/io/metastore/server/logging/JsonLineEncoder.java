@@ -2,7 +2,10 @@ package io.metastore.server.logging;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 
-/** One JSON object a line with etcd's keys: level, ts, caller, msg, and the event's own (etcd: client/pkg/logutil/zap.go). */
+/**
+ * One JSON object per line with etcd's keys: level, ts, caller, msg, and the event's fields (etcd:
+ * client/pkg/logutil/zap.go).
+ */
 public final class JsonLineEncoder extends LineEncoder {
     @Override
     void write(StringBuilder line, ILoggingEvent event, LogLine parts, String timestamp) {

@@ -10,7 +10,9 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** What the encoders share: the time's form and where an exception goes. */
+/**
+ * The base of the log encoders: timestamp format and exception placement.
+ */
 abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits JsonLineEncoder, ConsoleLineEncoder {
     private static final DateTimeFormatter TIMESTAMP = DateTimeFormatter.ofPattern(
                     "yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT)

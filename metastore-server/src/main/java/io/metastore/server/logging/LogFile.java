@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * A file that is logged to as long as the process lives. A line that it does not take, since the disk is full perhaps, is
- * lost, and the next one is tried again: Logback, if it were told, would never write to it any more. One thread at a time.
+ * A log file for the life of the process. If a write fails, say on a full disk, that line is
+ * dropped and the next is attempted. Errors are hidden from Logback, which would stop using the
+ * file. Not thread-safe.
  */
 final class LogFile extends OutputStream {
     private final OutputStream file;

@@ -12,8 +12,8 @@ import org.slf4j.event.KeyValuePair;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * An event as etcd writes it: a message that is always the same, and fields. {@code "lease revoked id={} keys={}"} is the
- * message {@code lease revoked} with the fields {@code id} and {@code keys}.
+ * A structured log event as in etcd: a constant message plus fields. {@code "lease revoked id={}
+ * keys={}"} is the message {@code lease revoked} with the fields {@code id} and {@code keys}.
  */
 record LogLine(String level, String caller, String message, List<Field> fields) {
     private static final Pattern FIELDS = Pattern.compile("(?: [A-Za-z][A-Za-z0-9_-]*=\\{\\})+$");

@@ -23,8 +23,8 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets up the process's log. Logback is the distribution's backend; nothing else in the server knows it, and a program that
- * embeds a member never comes here.
+ * Configures process logging. Logback is the distribution's backend; the rest of the server does
+ * not depend on it, and embedded members never use this class.
  */
 public final class LogSetup {
     /** Libraries that say much below a warning, some of it (headers, frames) with credentials. */
@@ -42,7 +42,9 @@ public final class LogSetup {
 
     private LogSetup() {}
 
-    /** JSON on standard error, until it is known what is asked for. */
+    /**
+     * Logs JSON to standard error until the configuration is parsed.
+     */
     public static void untilConfigured() {
         try {
             apply(new LogConfig("info", LogConfig.Format.JSON, List.of("stderr"), Optional.empty()));
@@ -52,9 +54,8 @@ public final class LogSetup {
     }
 
     /**
-     * Sends the process's log where it is asked for.
-     *
-     * @throws IOException if a file cannot be written; the log goes on as before then
+     * Applies the logging configuration.
+     * @throws IOException if a file is not writable; logging is then unchanged
      */
     public static void apply(LogConfig config) throws IOException {
         List<OutputStreamAppender<ILoggingEvent>> appenders = new ArrayList<>();

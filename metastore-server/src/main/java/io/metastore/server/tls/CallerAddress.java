@@ -12,8 +12,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Whether a certificate is for the address that its bearer calls from (etcd: client/pkg/transport/listener_tls.go, checkCertSAN).
- * One without any host name and address is for all.
+ * Checks that a client certificate matches the remote address (etcd:
+ * client/pkg/transport/listener_tls.go, checkCertSAN). A certificate without DNS or IP SANs matches
+ * any address.
  */
 final class CallerAddress {
 

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The names that etcd's {@code --cipher-suites} takes: those that Go's crypto/tls knows (etcd: client/pkg/tlsutil).
- *
- * <p>As in Go the list is about TLS 1.2; suites of TLS 1.3 are all secure and always on.
+ * The names that etcd's {@code --cipher-suites} takes: those that Go's crypto/tls knows (etcd:
+ * client/pkg/tlsutil).
+ * <p>As in Go the list applies to TLS 1.2; TLS 1.3 suites are all secure and always enabled.
  */
 public final class CipherSuites {
     static final List<String> TLS_1_3 =
@@ -40,7 +40,9 @@ public final class CipherSuites {
 
     private CipherSuites() {}
 
-    /** The suites that are named; what is no name goes to {@code problems}. */
+    /**
+     * Parses suite names and adds an error to {@code problems} for each unknown one.
+     */
     public static List<String> parse(List<String> names, List<String> problems) {
         List<String> suites = new ArrayList<>();
         for (String name : names) {

@@ -59,7 +59,8 @@ final class ClientCertificates {
         try {
             serials = readRevoked();
         } catch (IOException unreadable) {
-            throw new CertificateException("cannot tell what is revoked: " + unreadable.getMessage(), unreadable);
+            throw new CertificateException(
+                    "cannot check certificate revocation: " + unreadable.getMessage(), unreadable);
         }
         for (Certificate certificate : chain) {
             BigInteger serial = ((X509Certificate) certificate).getSerialNumber();
@@ -89,7 +90,7 @@ final class ClientCertificates {
             revoked = new Revoked(ByteBuffer.wrap(file), serials);
             return serials;
         } catch (CRLException | CertificateException malformed) {
-            throw new IOException("no revocation list: " + revokedFile, malformed);
+            throw new IOException("invalid revocation list: " + revokedFile, malformed);
         }
     }
 }

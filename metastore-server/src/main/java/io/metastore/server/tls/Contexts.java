@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 
-/** What contexts of TLS have in common, whether they listen or call: whose TLS it is, its versions and its suites. */
+/**
+ * Settings shared by server and client TLS contexts: provider, protocol versions and cipher suites.
+ */
 final class Contexts {
     /**
      * netty hands a key over in a store that is in memory only, and has no password. The JDK's usual one, PKCS #12, would hash that

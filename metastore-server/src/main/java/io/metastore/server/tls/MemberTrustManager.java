@@ -12,7 +12,9 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies the certificates of the members that this one calls. */
+/**
+ * Verifies the certificates of the peers that this member connects to.
+ */
 final class MemberTrustManager extends X509ExtendedTrustManager {
     /**
      * Verifies authorities and host. Null if certificates are self-signed, as there is nothing to verify them against.
@@ -64,27 +66,27 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        throw new CertificateException("the host that is called is not known");
+        throw new CertificateException("the target host is unknown");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        throw new CertificateException("the host that is called is not known");
+        throw new CertificateException("the target host is unknown");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        throw new CertificateException("nobody calls here");
+        throw new CertificateException("this trust manager does not verify clients");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        throw new CertificateException("nobody calls here");
+        throw new CertificateException("this trust manager does not verify clients");
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        throw new CertificateException("nobody calls here");
+        throw new CertificateException("this trust manager does not verify clients");
     }
 
     @Override

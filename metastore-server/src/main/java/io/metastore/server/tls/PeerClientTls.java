@@ -13,10 +13,10 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calling side of TLS between members: shows this member's certificate, and verifies that of who is called against the
- * authorities and the host that is called (etcd: client/pkg/transport/listener.go, ClientConfig). Where certificates are signed
- * by themselves there is nothing to verify them against, and none is shown. Files that change hold for the next connection.
- *
+ * Client-side TLS for peer connections: presents this member's certificate and verifies the peer's
+ * against the CAs and the target host (etcd: client/pkg/transport/listener.go, ClientConfig). With
+ * self-signed certificates there is no CA, so none is verified or presented. File changes apply to
+ * the next connection.
  * <p>Thread-safe.
  */
 public final class PeerClientTls {
@@ -35,10 +35,9 @@ public final class PeerClientTls {
     }
 
     /**
-     * Reads the files. Where TLS is not configured most members never call with it, and a start should not wait for its
-     * library and the authorities of the system.
-     *
-     * @throws IOException if the files cannot be used, with a message for the operator
+     * Loads the TLS files. If TLS is not configured it is rarely used, so start-up does not wait
+     * for the TLS library and the system CAs to load.
+     * @throws IOException if the files are unusable, with a message for the operator
      */
     public static PeerClientTls load(TlsConfig config) throws IOException {
         PeerClientTls tls = new PeerClientTls(config);
@@ -56,7 +55,9 @@ public final class PeerClientTls {
         return new ReloadedContext(shown, config.trustedCa(), files -> context(config, files));
     }
 
-    /** For one connection, with the files as they are now. */
+    /**
+     * Returns the context for a new connection, built from the current files.
+     */
     public SslContext context() {
         ReloadedContext made = context;
         return (made == null ? make() : made).current();

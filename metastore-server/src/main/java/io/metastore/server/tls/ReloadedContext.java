@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A context of TLS, made anew when the files have changed that it is made of. Files that make no context (a certificate whose
- * key is not there yet) leave the one before in place, with one warning.
- *
+ * A TLS context that is rebuilt when its files change. If the new files are unusable (say, the
+ * certificate was replaced but not yet its key), it keeps the previous context and warns once.
  * <p>Thread-safe.
  */
 final class ReloadedContext {
@@ -86,7 +85,8 @@ final class ReloadedContext {
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {
             refused = files;
             LOG.warn(
-                    "TLS files changed and cannot be used: new connections use those before cert-file={} error={}",
+                    "TLS files changed and cannot be used: new connections use the previous ones "
+                            + "cert-file={} error={}",
                     certificate,
                     unusable.getMessage());
         }
@@ -96,7 +96,7 @@ final class ReloadedContext {
     private synchronized void warnOfUnreadable(IOException gone) {
         if (!unreadable) {
             unreadable = true;
-            LOG.warn("TLS files cannot be read: new connections use those before error={}", gone.toString());
+            LOG.warn("TLS files cannot be read: new connections use the previous ones error={}", gone.toString());
         }
     }
 

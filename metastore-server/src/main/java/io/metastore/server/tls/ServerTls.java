@@ -26,9 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listening side of TLS, for clients or for other members. The files are looked at for each connection: what changed,
- * certificates and certificate authorities alike, holds for the next one ({@link ReloadedContext}).
- *
+ * Server-side TLS for client or peer ports. The certificate and CA files are checked on each new
+ * connection, so changes apply without a restart ({@link ReloadedContext}).
  * <p>Thread-safe.
  */
 public final class ServerTls {
@@ -55,10 +54,9 @@ public final class ServerTls {
     }
 
     /**
-     * Reads the files.
-     *
-     * @param lookups where names are looked up, which may take seconds; only if addresses are verified
-     * @throws IOException if they make no TLS server, with a message for the operator
+     * Loads the TLS files.
+     * @param lookups runs DNS lookups, which may take seconds; used only if addresses are verified
+     * @throws IOException if the files are unusable, with a message for the operator
      */
     public static ServerTls load(TlsConfig config, Executor lookups) throws IOException {
         CertificateFiles shown = certificateOf(config);
@@ -66,7 +64,8 @@ public final class ServerTls {
         if (!config.requiresClientCertificate()
                 && (config.crl() != null || !config.allowed().equals(AllowedNames.ANY))) {
             LOG.warn(
-                    "allowed names and revocations keep nobody out: without a trusted CA no certificate is asked for cert-file={}",
+                    "allowed names and revocation lists have no effect: without a trusted CA no "
+                            + "client certificate is requested cert-file={}",
                     shown.certificate());
         }
         ServerTls tls = new ServerTls(config, shown, lookups);
@@ -84,7 +83,9 @@ public final class ServerTls {
         return config.selfSigned().files();
     }
 
-    /** For one connection, with the files as they are now. */
+    /**
+     * Creates the handler of a new connection from the current files.
+     */
     public SslHandler newHandler(ByteBufAllocator allocator) {
         SslHandler handler = context.current().newHandler(allocator);
         handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
@@ -92,19 +93,18 @@ public final class ServerTls {
     }
 
     /**
-     * Checks the certificate of a client that has shaken hands: whether it is revoked by now, and for whom it is. A resumed
-     * session is asked too, of which the handshake has seen no certificate.
-     *
-     * @return its common name; null if there is no certificate, or none in it
-     * @throws CertificateException if the connection has to be closed
+     * Checks the client certificate's revocation status and names after the handshake. This also
+     * covers resumed sessions, whose handshake verifies no certificate.
+     * @return the common name; null if there is no certificate or it has no common name
+     * @throws CertificateException if the connection must be closed
      */
     public @Nullable String checkClient(SSLSession session) throws CertificateException {
         return config.requiresClientCertificate() ? clients.check(session) : null;
     }
 
     /**
-     * Checks whether a certificate that was shown is for the address it is shown from, where that is asked for. Fails with a
-     * {@link CertificateException} if the connection has to be closed.
+     * Checks that the client certificate matches the remote address, if so configured. Fails with a
+     * {@link CertificateException} if the connection must be closed.
      */
     public CompletableFuture<Void> checkAddress(SSLSession session, SocketAddress caller) {
         if (!config.verifiesAddresses()

@@ -5,18 +5,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the operator says about TLS on client ports, or between members (etcd: client/pkg/transport/listener.go, TLSInfo).
- *
- * @param server the certificate that callers are shown; null if there is none
- * @param client the certificate that this member shows when it calls; null if it shows the server's
- * @param selfSigned stands in for the server's certificate where that is null; null if it was not asked for
- * @param trustedCa PEM, those who may sign client certificates; setting it is enough to require one
- * @param clientCertAuth requires a certificate of clients, and takes its common name for the user
- * @param crl list of revoked certificates, DER or PEM
- * @param allowed for whom a client's certificate has to be
- * @param verifiesAddresses whether a client's certificate has to be for the address it calls from
- * @param cipherSuites for TLS 1.2, in the names of {@link CipherSuites}; empty is the library's choice
- * @param versions in the JDK's names, such as TLSv1.3
+ * The TLS configuration of client or peer ports (etcd: client/pkg/transport/listener.go, TLSInfo).
+ * @param server the server certificate; null if there is none
+ * @param client the certificate for outbound connections; null to use the server certificate
+ * @param selfSigned used if {@code server} is null; null if auto TLS is disabled
+ * @param trustedCa PEM file of the CAs for client certificates; setting it makes client
+ * certificates mandatory
+ * @param clientCertAuth requires a client certificate and uses its common name as the user
+ * @param crl certificate revocation list, DER or PEM
+ * @param allowed the names allowed in client certificates
+ * @param verifiesAddresses whether a client certificate must match the remote address
+ * @param cipherSuites TLS 1.2 suites as named in {@link CipherSuites}; empty for the library's
+ * defaults
+ * @param versions JDK protocol names, such as TLSv1.3
  */
 public record TlsConfig(
         @Nullable CertificateFiles server,
@@ -30,7 +31,9 @@ public record TlsConfig(
         List<String> cipherSuites,
         List<String> versions) {
 
-    /** Without certificates: plain text. */
+    /**
+     * No certificates: plaintext only.
+     */
     public static final TlsConfig NONE = verifyingNobody(null, List.of(), List.of());
 
     public TlsConfig {
@@ -38,14 +41,18 @@ public record TlsConfig(
         versions = List.copyOf(versions);
     }
 
-    /** With a certificate made here, verifying nobody. */
+    /**
+     * A configuration with a self-signed certificate and no verification.
+     */
     public static TlsConfig verifyingNobody(
             @Nullable SelfSigned selfSigned, List<String> cipherSuites, List<String> versions) {
         return new TlsConfig(
                 null, null, selfSigned, null, false, null, AllowedNames.ANY, false, cipherSuites, versions);
     }
 
-    /** Whether there is anything to show a client that begins a handshake. */
+    /**
+     * Whether a configured or self-signed server certificate exists.
+     */
     public boolean hasServerCertificate() {
         return server != null || selfSigned != null;
     }

@@ -7,9 +7,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of the files that make a TLS context. Compared by content: a time stamp may be the same before and after.
- *
- * <p>Reading them costs some ten microseconds, a handshake several hundred.
+ * The contents of a TLS context's files. They are compared by content, because a change may keep
+ * the timestamp.
+ * <p>Reading them takes tens of microseconds; a handshake takes several hundred.
  */
 final class TlsFiles {
     /** Nobody's chain of certificates is larger; somebody's log might be. */
@@ -36,7 +36,7 @@ final class TlsFiles {
 
     static byte[] bytes(Path file) throws IOException {
         if (Files.size(file) > MAX_BYTES) {
-            throw new IOException("too large for certificates: " + file);
+            throw new IOException("TLS file is too large: " + file);
         }
         return Files.readAllBytes(file);
     }

@@ -108,7 +108,7 @@ class SnapshotCommandTest {
                 .close();
         restore[2] = "--data-dir=" + directory.resolve("copy"); // of the same name, URL and token
         assertThat(run(restore)).isEqualTo(1);
-        assertThat(errors()).contains("holds the raft log of a member whose data directory is not here");
+        assertThat(errors()).contains("holds the raft log of a member whose data directory is missing");
         assertThat(directory.resolve("copy")).doesNotExist();
         assertThat(log).isNotEmptyDirectory();
     }

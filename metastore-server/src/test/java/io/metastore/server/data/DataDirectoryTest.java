@@ -200,7 +200,7 @@ class DataDirectoryTest {
 
         assertThatThrownBy(() -> openWithLog(data, Optional.of(directory.resolve("disk"))))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("holds the raft log of a member whose data directory is not here");
+                .hasMessageContaining("holds the raft log of a member whose data directory is missing");
 
         assertThat(data.resolve("member/raft")).doesNotExist();
     }

@@ -389,7 +389,7 @@ class ClientTlsTest {
                 Flag.TRUSTED_CA_FILE,
                 asked ? ca.certificate().toString() : "");
         assertThat(toldAtStart(ServerTls.class, options))
-                .filteredOn(line -> line.contains("keep nobody out") && line.endsWith(certificate.toString()))
+                .filteredOn(line -> line.contains("lists have no effect") && line.endsWith(certificate.toString()))
                 .hasSize(warnings);
     }
 

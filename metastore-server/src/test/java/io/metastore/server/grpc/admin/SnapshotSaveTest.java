@@ -112,7 +112,8 @@ class SnapshotSaveTest {
         assertThat(run("save", file.toString(), "--endpoints=a:1,b:2"))
                 .isEqualTo("128 Error: snapshot must be requested to one selected node, not multiple [a:1 b:2]\n");
         assertThat(run("save", file.toString(), "--endpoints=127.0.0.1:1")).startsWith("1 Error: 127.0.0.1:1: ");
-        assertThat(run("save", file.toString(), "--endpoints=nowhere")).isEqualTo("1 Error: no client URL: nowhere\n");
+        assertThat(run("save", file.toString(), "--endpoints=nowhere"))
+                .isEqualTo("1 Error: invalid client URL: nowhere\n");
         assertThat(file).doesNotExist();
     }
 

@@ -22,13 +22,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of users, roles or whether they count (etcd: server/auth/store.go). Each knows what speaks against it, in
- * etcd's order; that only an administrator may make it is checked before.
- *
- * <p>Passwords are hashes here: whoever makes the change has hashed them.
+ * A change to users, roles or the auth-enabled flag (etcd: server/auth/store.go). Each change
+ * validates itself in etcd's order. The caller checks for the root role first.
+ * <p>Passwords must already be hashed.
  */
 public sealed interface AuthChange {
-    /** Null if the edit holds the change, else why it cannot be made; then the edit is not used. */
+    /**
+     * Applies the change to the edit. Returns null on success; otherwise returns the error, and the
+     * edit must be discarded.
+     */
     @Nullable
     EtcdError applyTo(AuthEdit edit);
 
@@ -108,7 +110,9 @@ public sealed interface AuthChange {
         }
     }
 
-    /** A user without password stays one. Without a hash, nobody can log in as the user any more. */
+    /**
+     * Changes a password. A no-password user remains one. An empty hash disables password login.
+     */
     record ChangePassword(AuthUserChangePasswordRequest request) implements AuthChange {
         public ChangePassword {
             requireNoPassword(request.getPassword());
@@ -308,7 +312,7 @@ public sealed interface AuthChange {
 
     private static void requireNoPassword(String password) {
         if (!password.isEmpty()) {
-            throw new IllegalArgumentException("a password must not come near the log");
+            throw new IllegalArgumentException("plaintext passwords must not be written to the raft log");
         }
     }
 }

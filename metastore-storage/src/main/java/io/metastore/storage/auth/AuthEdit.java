@@ -10,7 +10,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One change of users, roles or settings in the making: what there was, and what is to be different. */
+/**
+ * A pending change to users, roles or settings: the base state and its modifications.
+ */
 final class AuthEdit {
     private final AuthState before;
     // A null is a deletion.

@@ -1,19 +1,20 @@
 package io.metastore.storage.auth;
 
 /**
- * Told of what changes for those who have logged in. On the apply thread; must not block or throw. Of tokens, as soon as
- * the change is applied; of a new state, once others can see it.
+ * Notified of auth changes on the apply thread; must not block or throw. Token changes are reported
+ * when applied, and a new state when it is published.
  */
 public interface AuthListener {
     /**
-     * Somebody has logged in.
-     *
-     * @param token the part of the token that was agreed on
-     * @param index of the log entry, which every member applies it at
+     * A user has logged in.
+     * @param token the replicated part of the token
+     * @param index the index of its log entry, which is the same on every member
      */
     default void loggedIn(String user, String token, long index) {}
 
-    /** Who was logged in as this user is no longer. */
+    /**
+     * All tokens of this user are invalidated.
+     */
     default void loggedOut(String user) {}
 
     default void allLoggedOut() {}

@@ -16,10 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users, roles and whether they count, at one moment: it never changes, so what is checked against it is checked against
- * one revision (etcd: server/auth/store.go).
- *
- * <p>The questions answer null for "allowed", else why not. While auth is off, everything is allowed.
+ * An immutable snapshot of users, roles and the auth-enabled flag, so all checks against it see one
+ * auth revision (etcd: server/auth/store.go).
+ * <p>Checks return null if access is allowed, otherwise the error. While auth is disabled,
+ * everything is allowed.
  */
 public final class AuthState {
     /** Of a member on which nobody has set up anything. */
@@ -53,7 +53,9 @@ public final class AuthState {
         return enabled;
     }
 
-    /** Counts the changes, from 1. */
+    /**
+     * The auth revision, which starts at 1 and grows with each change.
+     */
     public long revision() {
         return revision;
     }
@@ -74,17 +76,24 @@ public final class AuthState {
         return List.copyOf(roles.keySet());
     }
 
-    /** By name; not to be changed. */
+    /**
+     * The users by name. Do not modify the map.
+     */
     public SortedMap<String, User> users() {
         return users;
     }
 
-    /** By name; not to be changed. */
+    /**
+     * The roles by name. Do not modify the map.
+     */
     public SortedMap<String, Role> roles() {
         return roles;
     }
 
-    /** The permissions of a role as they are shown; of {@code root}, what it may do without having it granted. */
+    /**
+     * A role's permissions as reported to clients. For {@code root} these are its implicit
+     * permissions.
+     */
     public List<Permission> shownPermissions(Role role) {
         return role.getName().toStringUtf8().equals(Names.ROOT)
                 ? List.of(Permission.newBuilder()
@@ -120,7 +129,9 @@ public final class AuthState {
         return mayTouch(caller.user(), range, write) ? null : EtcdError.PERMISSION_DENIED;
     }
 
-    /** What a user may read now, whenever it was that somebody was found to be that user. */
+    /**
+     * Whether the user may read the range now, regardless of the auth revision at login.
+     */
     public boolean mayRead(String user, KeyRange range) {
         return !enabled || mayTouch(user, range, false);
     }
@@ -150,7 +161,9 @@ public final class AuthState {
         return new Permissions(granted);
     }
 
-    /** Administration asks for the root role, and not for a revision. */
+    /**
+     * Requires the root role. The caller's auth revision is not checked.
+     */
     public @Nullable EtcdError refusalToAdminister(Caller caller) {
         if (!enabled) {
             return null;

@@ -19,10 +19,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated part of auth. The apply thread changes it and checks each command against what the commands before it
- * have made of it; others see it when the batch is in the engine.
- *
- * <p>On disk, in the {@code auth} family: 0 → enabled (1) revision (8); 1 name → User; 2 name → Role.
+ * The replicated auth state. The apply thread changes it and checks each command against all
+ * earlier changes. Readers see the changes once the batch is written to the engine.
+ * <p>On disk, in the {@code auth} family: 0 → enabled (1) revision (8); 1 name → User; 2 name →
+ * Role.
  */
 public final class AuthStore {
     private static final byte[] SETTINGS = {0};
@@ -44,12 +44,16 @@ public final class AuthStore {
         reload();
     }
 
-    /** What everyone can see; one volatile read. */
+    /**
+     * The published state; one volatile read.
+     */
     public AuthState state() {
         return published;
     }
 
-    /** Apply thread: with what the open batch has changed. */
+    /**
+     * Apply thread: the state including the open batch.
+     */
     public AuthState stateNow() {
         return now;
     }
@@ -58,7 +62,9 @@ public final class AuthStore {
         listeners.add(listener);
     }
 
-    /** Apply thread: null if it is done, else why it is not, and then nothing has changed. */
+    /**
+     * Apply thread: returns null on success; otherwise returns the error and changes nothing.
+     */
     public @Nullable EtcdError apply(EngineBatch batch, AuthChange change) {
         AuthEdit edit = new AuthEdit(now);
         EtcdError refusal = change.applyTo(edit);
@@ -76,7 +82,10 @@ public final class AuthStore {
         return null;
     }
 
-    /** Apply thread: a user whose password was right gets its token, if it still is one. Null if so. */
+    /**
+     * Apply thread: registers the token of an authenticated user who still exists. Returns null on
+     * success.
+     */
     public @Nullable EtcdError logIn(String name, String token, long index) {
         if (!now.enabled()) {
             return EtcdError.AUTH_NOT_ENABLED;
@@ -89,7 +98,10 @@ public final class AuthStore {
         return null;
     }
 
-    /** Puts users, roles and settings into an empty family, as another cluster had them; nobody sees them before {@link #reload}. */
+    /**
+     * Writes another cluster's users, roles and settings to an empty column family. They become
+     * visible on {@link #reload}.
+     */
     public static void restore(
             EngineBatch batch, boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
         users.forEach((name, user) -> batch.put(Bucket.AUTH, keyOf(USER, name), user.toByteArray()));
@@ -121,7 +133,9 @@ public final class AuthStore {
         return ByteBuffer.allocate(1 + bytes.length).put(kind).put(bytes).array();
     }
 
-    /** Apply thread: the batch is in the engine, so others may see what it changed. */
+    /**
+     * Apply thread: makes the batch's changes visible after the engine write.
+     */
     public void publish() {
         if (published != now) {
             published = now;
@@ -129,7 +143,10 @@ public final class AuthStore {
         }
     }
 
-    /** Apply thread: takes everything from the engine anew. Who was logged in has to log in again: much may have passed. */
+    /**
+     * Apply thread: reloads from the engine. Users must log in again, because any change may have
+     * been skipped.
+     */
     public void reload() {
         boolean enabled = false;
         long revision = AuthState.INITIAL.revision();
@@ -152,7 +169,7 @@ public final class AuthStore {
                 }
             }
         } catch (InvalidProtocolBufferException damaged) {
-            throw new EngineException("a record of the auth family is none", damaged);
+            throw new EngineException("corrupt record in the auth family", damaged);
         }
         now = new AuthState(enabled, revision, users, roles);
         listeners.forEach(AuthListener::allLoggedOut);

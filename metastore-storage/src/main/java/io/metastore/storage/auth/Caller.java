@@ -1,15 +1,19 @@
 package io.metastore.storage.auth;
 
 /**
- * Who asks for something, and how old that knowledge is.
- *
- * @param revision auth revision at which the user was found to be the one who asks, unsigned; 0 for nobody
+ * The identity behind a request.
+ * @param revision the unsigned auth revision at which the user was authenticated; 0 if anonymous
  */
 public record Caller(String user, long revision) {
-    /** Without credentials. */
+    /**
+     * The anonymous caller.
+     */
     public static final Caller NOBODY = new Caller("", 0);
 
-    /** A member that has to change keys by itself: the administrator, whatever has changed since it was proposed. */
+    /**
+     * The caller of a member's own key changes: root, with an auth revision that never becomes
+     * stale.
+     */
     public static final Caller MEMBER = new Caller(Names.ROOT, -1);
 
     public boolean isNobody() {

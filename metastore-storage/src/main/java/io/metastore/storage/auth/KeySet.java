@@ -10,7 +10,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A set of keys, as intervals. Those that overlap or touch are one, so what lies in several lies in one. */
+/**
+ * A set of key intervals. Overlapping and adjacent intervals are merged, so any covered range lies
+ * in one interval.
+ */
 final class KeySet {
     private final NavigableMap<Key, KeyRange> byStart = new TreeMap<>();
 

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** What one user may touch: the permissions of all its roles together (etcd: server/auth/range_perm_cache.go). */
+/**
+ * The merged permissions of all roles of a user (etcd: server/auth/range_perm_cache.go).
+ */
 final class Permissions {
     private final KeySet readable;
     private final KeySet writable;

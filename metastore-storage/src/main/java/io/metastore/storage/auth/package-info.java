@@ -1,4 +1,7 @@
-/** Users, roles and permissions: replicated, in the {@code auth} family, and what they allow. Checks no password. */
+/**
+ * Replicated users, roles and permissions, stored in the {@code auth} column family. Passwords are
+ * not verified here.
+ */
 @NullMarked
 package io.metastore.storage.auth;
 

@@ -20,9 +20,9 @@ import java.util.SortedMap;
 import java.util.function.Supplier;
 
 /**
- * The state at one moment as the database file of an etcd, from its first byte to its last: what {@code etcdutl} can check and
- * restore (etcd: server/storage/schema). Made while it is read, in memory that does not grow with it, and beside all writes.
- * Belongs to one thread at a time.
+ * Streams a point-in-time copy of the state as an etcd database file, which {@code etcdutl} can
+ * check and restore (etcd: server/storage/schema). It is generated while being read, in constant
+ * memory and concurrently with writes. Not thread-safe.
  */
 public final class Backup implements AutoCloseable {
     private static final byte[] NOTHING = {};
@@ -39,11 +39,10 @@ public final class Backup implements AutoCloseable {
 
     /**
      * Lays out the file.
-     *
-     * @param state closed with the backup, or when this fails
-     * @param measured whether all records are to be read for their size, instead of believing the account of it
-     * @param index the last entry of the raft log that is in the state, and {@code term} its term
-     * @param storageVersion etcd's storage schema that the file says to follow
+     * @param state closed with the backup, or if this call fails
+     * @param measured whether to measure all records instead of trusting the tracked size
+     * @param index the state's applied index, with {@code term} as its term
+     * @param storageVersion the etcd storage schema version to declare in the file
      */
     public static Backup of(EngineSnapshot state, boolean measured, long index, long term, String storageVersion) {
         try {
@@ -54,12 +53,17 @@ public final class Backup implements AutoCloseable {
         }
     }
 
-    /** Length of the whole file in bytes, a multiple of its pages' size. */
+    /**
+     * The file length in bytes, a multiple of the page size.
+     */
     public long totalBytes() {
         return file.totalBytes();
     }
 
-    /** Fills the array but for the end of the file, and returns the number of bytes; 0 after the end. */
+    /**
+     * Fills the array unless the file ends first. Returns the number of bytes read, or 0 at end of
+     * file.
+     */
     public int read(byte[] target) {
         try {
             return file.read(target);
@@ -69,12 +73,16 @@ public final class Backup implements AutoCloseable {
         }
     }
 
-    /** Whether a read failed because there was more than the account said. */
+    /**
+     * Whether a read failed because the data exceeded the tracked size.
+     */
     public boolean isLargerThanItsAccount() {
         return largerThanItsAccount;
     }
 
-    /** To be called when the next read is not to follow at once. */
+    /**
+     * Call this if the next read will not follow immediately.
+     */
     public void pause() {
         file.pause();
     }

@@ -2,7 +2,9 @@ package io.metastore.storage.backup;
 
 import java.io.IOException;
 
-/** A snapshot that is a whole database file, but not one that an etcd has written. */
+/**
+ * A snapshot is a valid bbolt file, but does not contain valid etcd data.
+ */
 public final class DamagedSnapshotException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -7,7 +7,9 @@ import io.metastore.storage.engine.EngineReader;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The leases: they are stored as etcd stores them, and there may be many. */
+/**
+ * Streams the leases, which may be many and are already stored in etcd's format.
+ */
 final class LeaseEntries implements BoltEntries {
     private final EngineReader engine;
     private @Nullable Cursor cursor;

@@ -27,8 +27,9 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
- * Puts what an etcd's database holds into an empty engine: keys with their history, leases, alarms, users and roles. Which cluster
- * it was and who its members were is left behind (etcd: etcdutl/snapshot/v3_snapshot.go).
+ * Imports an etcd database into an empty engine: keys with their history, leases, alarms, users and
+ * roles. The cluster identity and membership are not imported (etcd:
+ * etcdutl/snapshot/v3_snapshot.go).
  */
 public final class Restore {
     private static final int LEASES_AT_ONCE = 1 << 14;
@@ -59,12 +60,11 @@ public final class Restore {
     }
 
     /**
-     * Fills the engine; what is in it after a failure is of no use.
-     *
-     * @param members of the new cluster
-     * @param bumpRevision how far the revision is moved on; above 0, all that there is counts as compacted
-     * @param progress told now and then how many bytes of keys and values have been read
-     * @throws DamagedSnapshotException if the file does not hold what an etcd's does
+     * Fills the engine, whose contents are unusable after a failure.
+     * @param members the members of the new cluster
+     * @param bumpRevision added to the revision; if positive, all history is marked compacted
+     * @param progress periodically receives the number of key and value bytes read
+     * @throws DamagedSnapshotException if the file does not contain valid etcd data
      */
     public static void into(
             KvEngine engine, BoltFile file, List<Member> members, long bumpRevision, LongConsumer progress)
@@ -79,7 +79,7 @@ public final class Restore {
             long newest = Math.max(history.newest(), emptyRevision);
             if (bumpRevision > Long.MAX_VALUE - 1 - newest) {
                 throw new DamagedSnapshotException(
-                        String.format(Locale.ROOT, "revision %d cannot be moved on by %d", newest, bumpRevision));
+                        String.format(Locale.ROOT, "revision %d cannot be bumped by %d", newest, bumpRevision));
             }
             scheduledCompaction = newest + bumpRevision;
         }
@@ -104,7 +104,7 @@ public final class Restore {
     private static long revisionOf(byte[] key) throws DamagedSnapshotException {
         if (key.length < REVISION_BYTES || key[Long.BYTES] != '_') {
             throw new DamagedSnapshotException(
-                    String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
+                    String.format(Locale.ROOT, "a key of %d bytes is not a revision", key.length));
         }
         return ByteBuffer.wrap(key).getLong();
     }

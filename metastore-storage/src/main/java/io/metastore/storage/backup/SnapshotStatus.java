@@ -13,21 +13,19 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * What {@code etcdutl snapshot status} tells of a snapshot (etcd: etcdutl/snapshot/v3_snapshot.go).
- *
+ * The output of {@code etcdutl snapshot status} (etcd: etcdutl/snapshot/v3_snapshot.go).
  * @param hash CRC-32C over the buckets: each one's name, then its keys and values
  * @param revision main revision of the last record
  * @param totalKeys live keys
- * @param totalBytes length of the database, without a checksum behind it
+ * @param totalBytes length of the database, without the trailing checksum
  * @param version etcd's storage schema, empty before 3.6
  */
 public record SnapshotStatus(int hash, long revision, int totalKeys, long totalBytes, String version) {
     private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
 
     /**
-     * Reads all of the file, and so checks its structure. Holds the keys that are alive in memory.
-     *
-     * @throws IOException if it is damaged
+     * Reads the whole file, which also checks its structure. Holds all live keys in memory.
+     * @throws IOException if the file is corrupt
      */
     public static SnapshotStatus of(BoltFile file) throws IOException {
         Reading reading = new Reading();
@@ -68,7 +66,7 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
         private void change(byte[] key, byte[] value) throws DamagedSnapshotException {
             if (key.length < REVISION_BYTES) {
                 throw new DamagedSnapshotException(
-                        String.format(Locale.ROOT, "a key of %d bytes is no revision", key.length));
+                        String.format(Locale.ROOT, "a key of %d bytes is not a revision", key.length));
             }
             revision = ByteBuffer.wrap(key).getLong();
             try {
@@ -80,7 +78,7 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
                 }
             } catch (InvalidProtocolBufferException damaged) {
                 throw new DamagedSnapshotException(
-                        String.format(Locale.ROOT, "the record at revision %d is none", revision), damaged);
+                        String.format(Locale.ROOT, "the record at revision %d is malformed", revision), damaged);
             }
         }
     }

@@ -8,7 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Entries of a table small enough to be held. */
+/**
+ * The entries of a table that fits in memory.
+ */
 final class TableEntries implements BoltEntries {
     private final Iterator<Map.Entry<byte[], byte[]>> rest;
     private Map.@Nullable Entry<byte[], byte[]> at;

@@ -1,4 +1,6 @@
-/** The state in the form of etcd's own: what a snapshot for etcd's tools holds, and back. */
+/**
+ * Backup to and restore from etcd's snapshot format.
+ */
 @NullMarked
 package io.metastore.storage.backup;
 

@@ -4,12 +4,13 @@ import java.util.function.Supplier;
 
 /**
  * A bucket to be written.
- *
- * @param size what the entries have, or more: what is too much becomes room that bbolt takes back
+ * @param size an upper bound on the entries' size; bbolt reclaims any excess as free space
  */
 public record BoltBucket(String name, BoltSize size, Supplier<BoltEntries> entries) {
 
-    /** Finds out the size: walks all entries. */
+    /**
+     * Creates a bucket and measures it by scanning all entries.
+     */
     public static BoltBucket measured(String name, Supplier<BoltEntries> entries) {
         return new BoltBucket(name, BoltSize.of(entries), entries);
     }

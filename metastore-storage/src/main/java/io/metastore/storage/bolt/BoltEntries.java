@@ -1,22 +1,33 @@
 package io.metastore.storage.bolt;
 
-/** The entries of one bucket in ascending order of their keys, bytes unsigned; belongs to one thread. */
+/**
+ * Iterates over a bucket's entries in ascending unsigned key order. Not thread-safe.
+ */
 public interface BoltEntries extends AutoCloseable {
 
-    /** Steps to the next entry, the first at the first call; false at the end. */
+    /**
+     * Advances to the next entry, initially the first. Returns false at the end.
+     */
     boolean next();
 
-    /** An array that is the key, as it is until the next entry. */
+    /**
+     * The current key, valid until the next entry.
+     */
     byte[] key();
 
-    /** An array that holds the value from {@link #valueStart} on, as it is until the next entry. */
+    /**
+     * An array that holds the value from {@link #valueStart} on, valid until the next entry.
+     */
     byte[] value();
 
     int valueStart();
 
     int valueLength();
 
-    /** Lets go what must not be held for long. The entry stays as it is, and {@link #next} goes on behind it. */
+    /**
+     * Releases resources that must not be held for long. The current entry stays valid, and {@link
+     * #next} resumes after it.
+     */
     void pause();
 
     @Override

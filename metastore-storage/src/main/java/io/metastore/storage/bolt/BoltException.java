@@ -2,7 +2,9 @@ package io.metastore.storage.bolt;
 
 import java.io.IOException;
 
-/** A file is no bbolt database, or a damaged one. */
+/**
+ * A file is not a bbolt database, or is corrupt.
+ */
 public final class BoltException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -10,8 +10,8 @@ import java.util.BitSet;
 import java.util.Locale;
 
 /**
- * A bbolt database file, read only. What is read is checked on the way: a damaged file ends in a {@link BoltException}, whatever
- * is wrong with it. Belongs to one thread.
+ * A read-only bbolt database file. All reads are validated, and any malformed structure causes a
+ * {@link BoltException}. Not thread-safe.
  */
 public final class BoltFile implements AutoCloseable {
     private static final int LEAST_PAGE_BYTES = 1 << 10;
@@ -28,9 +28,9 @@ public final class BoltFile implements AutoCloseable {
     }
 
     /**
-     * Opens a file and finds its newest valid meta page. What follows the last page, a checksum perhaps, is not looked at.
-     *
-     * @throws BoltException if it is no database, or shorter than it says
+     * Opens a file and finds its newest valid meta page. Data after the last page, such as a
+     * checksum, is ignored.
+     * @throws BoltException if the file is not a database or is truncated
      */
     public static BoltFile open(Path file) throws IOException {
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
@@ -57,7 +57,9 @@ public final class BoltFile implements AutoCloseable {
         return meta.pages() * meta.pageBytes();
     }
 
-    /** Tells of all buckets and of all that is in them, in order, and checks the structure of the whole tree. */
+    /**
+     * Visits all buckets and entries in order, and checks the structure of the whole tree.
+     */
     public void walk(BoltVisitor visitor) throws IOException {
         new TreeWalk(this).walk(meta.rootPage(), visitor);
     }
@@ -107,7 +109,7 @@ public final class BoltFile implements AutoCloseable {
         }
         byte[] bytes = new byte[(int) length];
         if (read(channel, id * meta.pageBytes(), bytes) < bytes.length) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: the file has become shorter", id));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: the file was truncated while being read", id));
         }
         return bytes;
     }

@@ -1,7 +1,7 @@
 package io.metastore.storage.bolt;
 
 /**
- * Where things lie in a bbolt file (bbolt: internal/common/page.go, meta.go, bucket.go). Numbers are little-endian.
+ * The layout of a bbolt file (bbolt: internal/common/page.go, meta.go, bucket.go). Numbers are little-endian.
  *
  * <pre>
  * page     id 8 · flags 2 · count 2 · overflow 4 · content; overflow is the number of pages that follow as part of it
@@ -12,7 +12,7 @@ package io.metastore.storage.bolt;
  * </pre>
  *
  * A position counts from the element that holds it. Pages 0 and 1 are metas; the valid one with the higher txid counts. The value
- * of a bucket's entry is root page 8 · sequence 8, and a page in the place of it where the root page is 0.
+ * of a bucket's entry is root page 8 · sequence 8, followed by an inline page if the root page is 0.
  */
 final class BoltFormat {
     static final int MAGIC = 0xED0CDAED;

@@ -4,7 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Locale;
 
-/** What a meta page says of its file; of the two, the valid one with the higher txid counts. */
+/**
+ * The contents of a meta page. Of the two, the valid one with the higher txid is used.
+ */
 record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, long txid) {
     private static final int LEAST_PAGE_BYTES = 512;
     private static final int MOST_PAGE_BYTES = 64 << 10;

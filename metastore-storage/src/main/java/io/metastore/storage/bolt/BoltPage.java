@@ -5,7 +5,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** A branch or leaf page as it was read. Whatever its numbers say, nothing outside of its bytes is looked at. */
+/**
+ * A parsed branch or leaf page. All offsets are bounds-checked.
+ */
 final class BoltPage {
     private final long id;
     private final byte[] bytes;
@@ -19,7 +21,8 @@ final class BoltPage {
         this.bytes = bytes;
         this.numbers = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         if (bytes.length < BoltFormat.HEADER_BYTES) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: %d bytes are no page", id, bytes.length));
+            throw new BoltException(
+                    String.format(Locale.ROOT, "page %d: %d bytes are too few for a page", id, bytes.length));
         }
         this.kind = Short.toUnsignedInt(numbers.getShort(Long.BYTES));
         this.count = Short.toUnsignedInt(numbers.getShort(Long.BYTES + Short.BYTES));

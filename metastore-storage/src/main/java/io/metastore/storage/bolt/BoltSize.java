@@ -3,13 +3,12 @@ package io.metastore.storage.bolt;
 import java.util.function.Supplier;
 
 /**
- * What a bucket holds, and with that how many pages it gets: known before any of them is written.
- *
- * <p>A tree has one root over all its leaves. A leaf is written when it has {@link #leafBytes}; what the end of its last page
- * wastes is at most a page. So the leaf that ends with a given byte can always end with a given page ({@link #pagesUpTo}).
- *
- * @param bytes of all entries: their elements, keys and values
- * @param longestKey bytes of the longest key
+ * A bucket's size, which determines its page count before any page is written.
+ * <p>A tree has one root directly above its leaves. A leaf is written when it reaches {@link
+ * #leafBytes}, and wastes at most one page. A leaf that ends at a given byte therefore always fits
+ * by a known page ({@link #pagesUpTo}).
+ * @param bytes the total size of all elements, keys and values
+ * @param longestKey the length of the longest key
  */
 public record BoltSize(long bytes, int longestKey) {
     /** Less than one in a hundred is wasted; bbolt makes small pages of a leaf when it first changes it. */
@@ -19,7 +18,9 @@ public record BoltSize(long bytes, int longestKey) {
 
     private static final long SPARE_BYTES = BoltFormat.PAGE_BYTES + BoltFormat.HEADER_BYTES;
 
-    /** Walks all entries. */
+    /**
+     * Measures a bucket by scanning all entries.
+     */
     public static BoltSize of(Supplier<BoltEntries> source) {
         long bytes = 0;
         int longestKey = 0;

@@ -8,10 +8,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bbolt file made while it is read, from its first byte to its last, in memory that does not grow with it.
- *
- * <p>At a file's start stand its root and the number of its pages. So each bucket gets its pages before they are written, as many
- * as its {@link BoltSize} needs at most. Belongs to one thread at a time.
+ * Generates a bbolt file sequentially while it is read, in constant memory.
+ * <p>The file starts with its root and page count, so each bucket is allocated up front the most
+ * pages that its {@link BoltSize} can need. Not thread-safe.
  */
 public final class BoltStream implements AutoCloseable {
     private static final int FREELIST_PAGE = BoltFormat.META_PAGES;
@@ -30,7 +29,7 @@ public final class BoltStream implements AutoCloseable {
         this.rootSize = BoltSize.of(() -> new RootEntries(buckets, roots));
         if (rootSize.pages() > 1) {
             throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "%d buckets are more than a page names", buckets.size()));
+                    String.format(Locale.ROOT, "%d buckets do not fit in one page", buckets.size()));
         }
         long rootPage = FREELIST_PAGE + 1;
         for (BoltBucket bucket : buckets) {
@@ -56,9 +55,8 @@ public final class BoltStream implements AutoCloseable {
     }
 
     /**
-     * Fills the array but for the end of the file; 0 after it.
-     *
-     * @throws BoltSizeException if a bucket has more than it was said to have
+     * Fills the array unless the file ends first. Returns 0 at end of file.
+     * @throws BoltSizeException if a bucket exceeds its declared size
      */
     public int read(byte[] target) {
         int read = output.read(target, 0);
@@ -69,7 +67,9 @@ public final class BoltStream implements AutoCloseable {
         return read;
     }
 
-    /** Lets go what must not be held while nobody reads. */
+    /**
+     * Releases resources that must not be held while the reader is idle.
+     */
     public void pause() {
         if (tree != null) {
             tree.pause();

@@ -2,10 +2,14 @@ package io.metastore.storage.bolt;
 
 import java.io.IOException;
 
-/** Is told what a file holds, bucket by bucket in the order of their names, each with its entries in the order of their keys. */
+/**
+ * Receives a file's buckets in name order, and each bucket's entries in key order.
+ */
 public interface BoltVisitor {
 
-    /** The entries that follow are of this bucket. */
+    /**
+     * Starts a bucket. The following entries belong to it.
+     */
     void bucket(byte[] name) throws IOException;
 
     void entry(byte[] key, byte[] value) throws IOException;

@@ -5,7 +5,10 @@ import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** The pages of a file in their order, those that nobody has read yet. Nothing is copied but to who reads. */
+/**
+ * The queue of generated pages that are not yet read. Bytes are copied only into the reader's
+ * buffer.
+ */
 final class PageOutput {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
     private static final ByteBuffer ZEROS =

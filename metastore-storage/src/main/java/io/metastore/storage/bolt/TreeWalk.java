@@ -9,8 +9,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One walk over all that can be reached from the root of a file. No page is visited twice, keys ascend, and what is below an
- * element of a branch lies between its key and the next one's: so it ends, and what it tells is in order.
+ * Traverses all pages reachable from the root. It checks that no page is visited twice, that keys
+ * ascend, and that each subtree lies between its branch key and the next. This guarantees
+ * termination and sorted output.
  */
 final class TreeWalk {
     /** Deeper than the tree of any file that fits a disk. */
@@ -50,8 +51,7 @@ final class TreeWalk {
         for (int i = 0; i < page.count(); i++) {
             byte[] key = page.key(i);
             if (!bounds.contains(key) || (previous != null && Arrays.compareUnsigned(previous, key) >= 0)) {
-                throw new BoltException(
-                        String.format(Locale.ROOT, "page %d: key %d is not in its place", page.id(), i));
+                throw new BoltException(String.format(Locale.ROOT, "page %d: key %d is out of order", page.id(), i));
             }
             previous = key;
             if (page.isLeaf()) {
@@ -79,7 +79,8 @@ final class TreeWalk {
         public void entry(BoltPage leaf, int index, byte[] name) throws IOException {
             byte[] value = leaf.value(index);
             if (!leaf.isBucket(index) || value.length < BoltFormat.BUCKET_BYTES) {
-                throw new BoltException(String.format(Locale.ROOT, "page %d: entry %d is no bucket", leaf.id(), index));
+                throw new BoltException(
+                        String.format(Locale.ROOT, "page %d: entry %d is not a bucket", leaf.id(), index));
             }
             visitor.bucket(name);
             long root = ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN).getLong();
@@ -88,7 +89,7 @@ final class TreeWalk {
                     : page(root);
             if (root == 0 && !top.isLeaf()) {
                 throw new BoltException(
-                        String.format(Locale.ROOT, "page %d: a bucket within its entry has branches", leaf.id()));
+                        String.format(Locale.ROOT, "page %d: an inline bucket has branches", leaf.id()));
             }
             walk(top, new Bounds(null, null), 0, (page, i, key) -> {
                 if (page.isBucket(i)) {

@@ -1,8 +1,9 @@
 package io.metastore.storage.bolt;
 
 /**
- * Writes the tree of one bucket from entries in ascending order: its leaves, and then the root, which names them. It begins at
- * the output's next page and takes as many as its {@link BoltSize} says.
+ * Writes the tree of one bucket from entries in ascending order: its leaves, and then the root,
+ * which references them. It begins at the output's next page and takes as many as its {@link
+ * BoltSize} says.
  */
 final class TreeWriter implements AutoCloseable {
     private static final byte[] NOTHING = {};

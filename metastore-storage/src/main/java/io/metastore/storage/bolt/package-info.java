@@ -1,6 +1,6 @@
 /**
- * bbolt's file format, in which etcd keeps its data and its snapshots: a writer that streams a file from sorted entries, and a
- * reader that trusts nothing. Knows nothing of what the buckets hold.
+ * The bbolt file format of etcd's databases and snapshots: a writer that streams a file from sorted
+ * entries, and a validating reader. Bucket contents are opaque here.
  */
 @NullMarked
 package io.metastore.storage.bolt;

@@ -13,8 +13,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The alarms that members have raised and nobody has disarmed. The apply thread changes it and sees its changes at once,
- * as an alarm holds for the very next command; others see them when the batch is in the engine.
+ * The active alarms. The apply thread sees its own changes immediately, because an alarm applies
+ * from the next command on. Readers see them once the batch is written to the engine.
  */
 public final class AlarmStore {
     private static final byte[] NOTHING = {};
@@ -58,7 +58,9 @@ public final class AlarmStore {
         reload();
     }
 
-    /** The alarms of a type, of all types for NONE; none of a type that nobody knows. */
+    /**
+     * The active alarms of a type: all for NONE, and none for an unknown type.
+     */
     public List<AlarmMember> active(AlarmType type) {
         return type == AlarmType.UNRECOGNIZED ? List.of() : ofType(published, type.getNumber());
     }
@@ -68,12 +70,16 @@ public final class AlarmStore {
         return !published.isEmpty();
     }
 
-    /** Apply thread: like {@link #active}, with what the open batch has changed. */
+    /**
+     * Apply thread: like {@link #active}, including the open batch.
+     */
     public List<AlarmMember> activeNow(int type) {
         return ofType(alarms.stream().map(Alarm::toProto).toList(), type);
     }
 
-    /** Apply thread: whether all is well, the open batch included. */
+    /**
+     * Apply thread: whether no alarm is active, the open batch included.
+     */
     public boolean noneActiveNow() {
         return alarms.isEmpty();
     }
@@ -97,7 +103,9 @@ public final class AlarmStore {
         }
     }
 
-    /** Apply thread: tells whether it was active. */
+    /**
+     * Apply thread: returns whether the alarm was active.
+     */
     public boolean deactivate(EngineBatch batch, long memberId, int type) {
         Alarm alarm = new Alarm(type, memberId);
         if (!alarms.remove(alarm)) {
@@ -108,7 +116,9 @@ public final class AlarmStore {
         return true;
     }
 
-    /** Apply thread: the batch is in the engine, so others may see what it changed. */
+    /**
+     * Apply thread: makes the batch's changes visible after the engine write.
+     */
     public void publish() {
         if (changed) {
             published = alarms.stream().map(Alarm::toProto).toList();
@@ -116,7 +126,9 @@ public final class AlarmStore {
         }
     }
 
-    /** Apply thread: takes everything from the engine anew. */
+    /**
+     * Apply thread: reloads from the engine.
+     */
     public void reload() {
         alarms.clear();
         try (Cursor cursor = engine.cursor(Bucket.ALARM, null, null)) {

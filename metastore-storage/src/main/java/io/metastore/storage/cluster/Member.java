@@ -5,8 +5,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One who belongs to the cluster.
- *
+ * A cluster member.
  * @param name empty until the member has started and published itself
  * @param clientUrls likewise
  */
@@ -25,7 +24,9 @@ public record Member(long id, String name, List<String> peerUrls, List<String> c
         return new Member(id, name, urls, clientUrls, learner);
     }
 
-    /** What a member says of itself when it has started. */
+    /**
+     * Returns a copy with the attributes that the member publishes at start-up.
+     */
     public Member started(String itsName, List<String> itsClientUrls) {
         return new Member(id, itsName, peerUrls, itsClientUrls, learner);
     }

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The members, the version the cluster has agreed on, and the one it is to go back to. The apply thread changes it; what
- * others see changes only when the batch is in the engine.
+ * The member list, cluster version and downgrade target. The apply thread changes them; readers see
+ * the changes once the batch is written to the engine.
  */
 public final class MemberStore {
     /** Stored in place of a member that was removed. */
@@ -48,7 +48,9 @@ public final class MemberStore {
         reload();
     }
 
-    /** By id, smallest first. */
+    /**
+     * The members in ascending ID order.
+     */
     public List<Member> members() {
         return published.members;
     }
@@ -57,38 +59,53 @@ public final class MemberStore {
         return published.members.stream().filter(member -> member.id() == id).findFirst();
     }
 
-    /** Whether a member with this id was removed; it never comes back, for ids are not used again. */
+    /**
+     * Whether the member was removed. Removal is permanent, because IDs are not reused.
+     */
     public boolean wasRemoved(long id) {
         return published.removed.contains(id);
     }
 
-    /** The ids of all who were removed. */
+    /**
+     * The IDs of all removed members.
+     */
     public Set<Long> removed() {
         return published.removed;
     }
 
-    /** Told of what the engine holds, and from then on on the apply thread whenever that has changed. Must not block. */
+    /**
+     * Runs the listener for the current state, and then on the apply thread after each change. It
+     * must not block.
+     */
     public void onChange(Runnable listener) {
         listeners.add(listener);
         listener.run();
     }
 
-    /** The release all members speak, such as "3.7.0"; empty until it is agreed on. */
+    /**
+     * The version that all members support, such as "3.7.0"; empty until it is committed.
+     */
     public String clusterVersion() {
         return published.clusterVersion;
     }
 
-    /** The release that the cluster is to go back to, such as "3.6.0"; empty while it is to go nowhere. */
+    /**
+     * The downgrade target, such as "3.6.0"; empty if no downgrade is enabled.
+     */
     public String downgradeTarget() {
         return published.downgradeTarget;
     }
 
-    /** Why a downgrade to this release would be refused now; empty if it would not. */
+    /**
+     * Returns the error that would reject a downgrade to this version, if any.
+     */
     public Optional<EtcdError> refusalToDowngrade(ClusterVersion target) {
         return refusal(published.clusterVersion, published.downgradeTarget, target);
     }
 
-    /** Apply thread: with what the open batch has changed. */
+    /**
+     * Apply thread: includes the open batch.
+     */
     public Optional<EtcdError> refusalToDowngradeNow(ClusterVersion target) {
         return refusal(clusterVersion, downgradeTarget, target);
     }
@@ -105,17 +122,23 @@ public final class MemberStore {
         return underWay.isEmpty() ? Optional.empty() : Optional.of(EtcdError.DOWNGRADE_IN_PROCESS);
     }
 
-    /** Apply thread: by id, with what the open batch has changed. */
+    /**
+     * Apply thread: the members in ID order, including the open batch.
+     */
     public Collection<Member> membersNow() {
         return members.values();
     }
 
-    /** Apply thread: with what the open batch has changed. */
+    /**
+     * Apply thread: includes the open batch.
+     */
     public Optional<Member> findNow(long id) {
         return Optional.ofNullable(members.get(id));
     }
 
-    /** Apply thread: with what the open batch has changed. */
+    /**
+     * Apply thread: includes the open batch.
+     */
     public boolean wasRemovedNow(long id) {
         return removed.contains(id);
     }
@@ -128,7 +151,9 @@ public final class MemberStore {
         changed = true;
     }
 
-    /** Apply thread: a new member, or a known one that has changed. */
+    /**
+     * Apply thread: adds or updates a member.
+     */
     public void put(EngineBatch batch, Member member) {
         members.put(member.id(), member);
         batch.put(Bucket.MEMBER, keyOf(member.id()), member.encode());
@@ -153,7 +178,9 @@ public final class MemberStore {
         changed = true;
     }
 
-    /** Apply thread: the batch is in the engine, so others may see what it changed. */
+    /**
+     * Apply thread: makes the batch's changes visible after the engine write.
+     */
     public void publish() {
         if (changed) {
             published =
@@ -163,7 +190,9 @@ public final class MemberStore {
         }
     }
 
-    /** Apply thread: takes everything from the engine anew. */
+    /**
+     * Apply thread: reloads from the engine.
+     */
     public void reload() {
         members.clear();
         removed.clear();

@@ -1,4 +1,6 @@
-/** Who belongs to the cluster and what is wrong with it: the small replicated tables beside the key space. */
+/**
+ * Replicated cluster metadata: members, versions and alarms.
+ */
 @NullMarked
 package io.metastore.storage.cluster;
 

@@ -1,12 +1,19 @@
 package io.metastore.storage.engine;
 
-/** The key spaces of the state, each ordered by unsigned bytes. A name and a number here are those on disk. */
+/**
+ * The column families of the state, each ordered by unsigned bytes. Their names and IDs are part of
+ * the disk format.
+ */
 public enum Bucket {
-    /** User key to the newest record of it. */
+    /**
+     * User key to its newest record.
+     */
     KV(1),
     /** Revision to the record written at it. */
     REV(2),
-    /** Applied mark, compact revisions, sizes, format version. */
+    /**
+     * Applied index, compact revisions, sizes, format version.
+     */
     META(3),
     LEASE(4),
     LEASE_KEY(5),
@@ -30,7 +37,9 @@ public enum Bucket {
         this.id = id;
     }
 
-    /** From 1 on, without gaps. */
+    /**
+     * IDs are consecutive, starting at 1.
+     */
     int id() {
         return id;
     }

@@ -1,18 +1,28 @@
 package io.metastore.storage.engine;
 
-/** A walk over one bucket as it was when the walk began; belongs to one thread and must be closed. */
+/**
+ * An iterator over one bucket as of the cursor's creation. Not thread-safe; must be closed.
+ */
 public interface Cursor extends AutoCloseable {
 
-    /** Steps to the next entry, the first at the first call; false at the end. */
+    /**
+     * Advances to the next entry, initially the first. Returns false at the end.
+     */
     boolean next();
 
-    /** Key of the entry, the caller's to keep. */
+    /**
+     * The current key. The caller may retain the array.
+     */
     byte[] key();
 
-    /** Value of the entry, the caller's to keep. */
+    /**
+     * The current value. The caller may retain the array.
+     */
     byte[] value();
 
-    /** Copies the start of the value as far as the array goes, and returns the length of the whole value. */
+    /**
+     * Copies as much of the value as fits, and returns its full length.
+     */
     int peekValue(byte[] target);
 
     @Override

@@ -2,7 +2,9 @@ package io.metastore.storage.engine;
 
 import org.rocksdb.MutableDBOptionsInterface;
 
-/** How much RocksDB's work in the background asks of the disk at once. A flush of the raft log waits behind that. */
+/**
+ * Limits bursts of RocksDB background I/O, which delay fsyncs of the Raft log.
+ */
 enum DiskPace {
     /** For work that has to keep up with the writes. */
     FULL(2 << 20, 1 << 20, false),

@@ -1,18 +1,24 @@
 package io.metastore.storage.engine;
 
-/** Writes that take effect together. Belongs to one thread; arrays given are copied. */
+/**
+ * An atomic batch of writes. Array arguments are copied. Not thread-safe.
+ */
 public interface EngineBatch {
 
     void put(Bucket bucket, byte[] key, byte[] value);
 
-    /** Puts a value that is given in two parts, the first of which ends before {@code headLength}. */
+    /**
+     * Puts a value given in two parts, using {@code headLength} bytes of the first.
+     */
     void put(Bucket bucket, byte[] key, byte[] head, int headLength, byte[] rest);
 
     void delete(Bucket bucket, byte[] key);
 
     int operations();
 
-    /** Size of what has been put, about. */
+    /**
+     * The approximate size of the batch.
+     */
     int bytes();
 
     void clear();

@@ -1,6 +1,8 @@
 package io.metastore.storage.engine;
 
-/** The engine was closed before or while it was asked. */
+/**
+ * The engine was closed before or during the call.
+ */
 public final class EngineClosedException extends EngineException {
     private static final long serialVersionUID = 1L;
 

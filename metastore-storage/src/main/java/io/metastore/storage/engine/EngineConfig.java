@@ -3,11 +3,10 @@ package io.metastore.storage.engine;
 import java.util.Locale;
 
 /**
- * How much memory outside the heap the engine may use, and how it uses the disk.
- *
- * <p>{@code nativeBytes} bounds cached blocks, their indexes and filters, cached long values, and the write buffers together;
- * {@code writeBufferBytes} is the part of it for writes that have not reached a file. Values of {@code blobBytes} and more are
- * kept in files of their own.
+ * The engine's native memory limits and disk settings.
+ * <p>{@code nativeBytes} bounds cached blocks, their indexes and filters, cached blobs, and the
+ * write buffers together; {@code writeBufferBytes} is the part of it for memtables. Values of
+ * {@code blobBytes} and more are kept in blob files.
  */
 public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobBytes, int backgroundJobs) {
 

@@ -1,6 +1,8 @@
 package io.metastore.storage.engine;
 
-/** The engine cannot do what it must: damage, a full disk, a newer format. Never "not found". */
+/**
+ * An engine failure, such as corruption, a full disk or a newer format. It never means "not found".
+ */
 public class EngineException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

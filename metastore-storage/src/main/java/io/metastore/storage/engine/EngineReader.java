@@ -4,12 +4,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Where stored bytes can be looked up: the engine itself, or the engine as it was at one moment. */
+/**
+ * Read access to the engine or to a snapshot of it.
+ */
 public interface EngineReader {
 
     byte @Nullable [] get(Bucket bucket, byte[] key);
 
-    /** Ascending over {@code [from, to)}, null being open, as of now: later writes are not seen. */
+    /**
+     * Opens an ascending cursor over {@code [from, to)}, where null is unbounded. It does not see
+     * later writes.
+     */
     Cursor cursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to);
 
     /** Looks up several keys, which may be faster than one by one. The result has null for each missing key. */

@@ -1,15 +1,16 @@
 package io.metastore.storage.engine;
 
 /**
- * All buckets as they were at one moment, between two batches. Any thread; what it hands out belongs to one.
- *
- * <p>It holds up nobody: when the engine is closed or given another content, further reads are an {@link EngineException}.
- * While it is open, what it shows stays on the disk. Those others do wait for an open
- * cursor: a long walk closes its own now and then.
+ * A point-in-time view of all buckets, between two batches. Thread-safe, but its cursors are not.
+ * <p>An open snapshot pins its data on disk. It does not block a close or restore of the engine,
+ * after which reads throw {@link EngineException}. An open cursor does block them, so a long scan
+ * should reopen its cursor periodically.
  */
 public interface EngineSnapshot extends EngineReader, AutoCloseable {
 
-    /** Twice is fine, and so is after the engine. */
+    /**
+     * Idempotent, and safe after the engine is closed.
+     */
     @Override
     void close();
 }

@@ -5,7 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The record that says how the state is laid out, so that no release misreads what a later one wrote. */
+/**
+ * The stored format version, which keeps an older release from misreading newer data.
+ */
 final class FormatVersion {
     /** Since 2 the newest record of a key may be without its value, which is in history then. */
     static final int CURRENT = 2;

@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Looks for damage of a manifest on which RocksDB 11.8 hangs: a record whose type has become one of a recycled log, which
- * one flipped bit does. RocksDB then keeps a core busy and does not return from opening. All else is left to it.
+ * Detects a MANIFEST corruption on which RocksDB 11.8 spins forever while opening: one flipped bit
+ * can turn a record's type into a recycled-log type. All other checks are left to RocksDB.
  */
 final class ManifestCheck {
     private static final int BLOCK_BYTES = 32 << 10;

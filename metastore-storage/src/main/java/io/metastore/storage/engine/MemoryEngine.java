@@ -19,7 +19,10 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** The engine without a disk, for tests and embedding: one immutable tree per bucket, all replaced at once by a write. */
+/**
+ * An in-memory engine, for tests and embedding: one immutable tree per bucket, all replaced at once
+ * by a write.
+ */
 public final class MemoryEngine implements KvEngine {
     private static final String DUMP = "memory.dump";
     private static final int END = -1;

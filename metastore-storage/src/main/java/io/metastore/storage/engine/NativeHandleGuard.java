@@ -7,13 +7,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Lets users of native memory in, and the one who frees it only when all have left.
- *
- * <p>OPEN counts its users; EXCLUSIVE makes newcomers wait until it is over; CLOSED sends them away. Entering an open guard
+ * Prevents native memory from being freed while it is in use.
+ * <p>OPEN counts users, EXCLUSIVE blocks new users, and CLOSED rejects them. Entering an open guard
  * is one compare-and-set.
- *
- * <p>Users may enter again before they leave: who walks over records looks up others on the way. So while somebody
- * waits to have the guard for himself, it lets everyone in until there is a moment without users.
+ * <p>The guard is reentrant, because a scan may do lookups. A pending exclusive request therefore
+ * keeps admitting users until their count drops to zero.
  */
 final class NativeHandleGuard {
     private static final int CLOSED = 1 << 31;
@@ -46,7 +44,9 @@ final class NativeHandleGuard {
         }
     }
 
-    /** Waits for a moment without users, and keeps newcomers waiting from then on; false if there was none in time. */
+    /**
+     * Waits until there are no users, then blocks new ones. Returns false on timeout.
+     */
     boolean exclude(Duration patience) {
         long deadline = System.nanoTime() + patience.toNanos();
         while (!state.compareAndSet(0, EXCLUSIVE)) {
@@ -66,14 +66,18 @@ final class NativeHandleGuard {
         signal();
     }
 
-    /** Sends newcomers away. False if it was closed before. */
+    /**
+     * Rejects new users. Returns false if already closed.
+     */
     boolean close() {
         int before = state.getAndUpdate(seen -> seen | CLOSED);
         signal();
         return (before & CLOSED) == 0;
     }
 
-    /** Also waits for the one who has the guard for himself. */
+    /**
+     * Also waits for an exclusive holder.
+     */
     boolean awaitNoUsers(Duration patience) {
         long deadline = System.nanoTime() + patience.toNanos();
         lock.lock();
@@ -83,7 +87,7 @@ final class NativeHandleGuard {
                 if (left <= 0) {
                     return false;
                 }
-                // In slices, because a user may leave between our look and our wait.
+                // Wait in short intervals, because a user may leave between the check and the wait.
                 changed.awaitNanos(Math.min(left, 10_000_000));
             }
             return true;

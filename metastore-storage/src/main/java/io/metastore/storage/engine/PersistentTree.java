@@ -7,8 +7,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered map of bytes that never changes: putting and removing make a new one that shares most of the old. A treap
- * with random priorities: if they came from the keys, who chooses those could make a list of the tree.
+ * An immutable ordered map of bytes, whose updates share structure with the original. It is a treap
+ * with random priorities, because key-derived priorities would let clients degenerate it into a
+ * list.
  */
 final class PersistentTree {
     static final PersistentTree EMPTY = new PersistentTree(null);

@@ -5,10 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A batch in RocksDB's own serialized form, built on the heap: it crosses into native code once, not once per operation.
- *
- * <p>The form: sequence (8 bytes, zero), count (4, little-endian), then per operation a tag, the column family, and the key
- * and value with their lengths; numbers are base-128.
+ * A batch in RocksDB's own serialized form, built on the heap: it crosses into native code once,
+ * not once per operation.
+ * <p>Format: sequence (8 bytes, zero), count (4, little-endian), then per operation a tag, the
+ * column family, and the key and value with their lengths; numbers are varints.
  */
 final class RocksBatch implements EngineBatch {
     private static final int HEADER_BYTES = 12;
@@ -18,7 +18,10 @@ final class RocksBatch implements EngineBatch {
     private static final int MAX_KEPT_BYTES = 4 << 20;
     private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
-    /** What was put before {@code bytes}: a large batch is not copied each time that it grows. */
+    /**
+     * The filled buffers before {@code bytes}, so that a large batch is not copied each time it
+     * grows.
+     */
     private final List<byte[]> full = new ArrayList<>();
 
     private int fullBytes;

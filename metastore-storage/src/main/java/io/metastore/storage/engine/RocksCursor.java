@@ -18,7 +18,9 @@ final class RocksCursor implements Cursor {
     private boolean started;
     private boolean closed;
 
-    /** The engine's guard has been entered for it; it closes the options. */
+    /**
+     * The caller has entered the engine's guard for this cursor. The cursor owns the options.
+     */
     RocksCursor(
             RocksEngine engine,
             RocksDatabase database,

@@ -33,8 +33,8 @@ import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
 
 /**
- * One open RocksDB and every native object that belongs to it, freed in reverse order. Whoever holds it sees to it that
- * nothing is used after {@link #close}.
+ * An open RocksDB and its native objects, which are freed in reverse order. The owner must prevent
+ * use after {@link #close}.
  */
 final class RocksDatabase implements AutoCloseable {
     private static final AtomicInteger LIVE_HANDLES = new AtomicInteger();
@@ -70,7 +70,11 @@ final class RocksDatabase implements AutoCloseable {
                 families[id] = handles.get(id);
                 if (families[id].getID() != id) {
                     throw new EngineException(String.format(
-                            Locale.ROOT, "%s: column family %d where %d belongs", directory, families[id].getID(), id));
+                            Locale.ROOT,
+                            "%s: found column family %d, expected %d",
+                            directory,
+                            families[id].getID(),
+                            id));
                 }
             }
             reads = own(new ReadOptions());
@@ -230,7 +234,7 @@ final class RocksDatabase implements AutoCloseable {
         text.setProperty("blob_cache", "{capacity=" + bytes + ";num_shard_bits=" + shardBits(bytes) + "}");
         ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(text);
         if (options == null) {
-            throw new EngineException("RocksDB does not take " + text);
+            throw new EngineException("RocksDB rejects " + text);
         }
         return options;
     }

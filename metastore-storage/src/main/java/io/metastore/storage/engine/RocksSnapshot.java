@@ -7,11 +7,13 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Snapshot;
 
 /**
- * A sequence number that RocksDB remembers. It enters the engine's guard for each read only, so that who replaces or closes the
- * database waits for a read and not for the whole backup; then the engine releases it.
+ * A RocksDB snapshot. It enters the engine's guard per read, so a restore or close waits for one
+ * read instead of a whole backup. The engine then releases the snapshot.
  */
 final class RocksSnapshot implements EngineSnapshot {
-    /** Who walks walks far: one read of the file for some blocks costs less than one for each. */
+    /**
+     * Snapshot scans are long, and one read of several blocks is cheaper than one per block.
+     */
     private static final int READAHEAD_BYTES = 128 << 10;
 
     private final RocksEngine engine;
@@ -19,7 +21,9 @@ final class RocksSnapshot implements EngineSnapshot {
     private final Snapshot snapshot;
     private final AtomicBoolean released = new AtomicBoolean();
 
-    /** Inside the guard. */
+    /**
+     * The caller holds the guard.
+     */
     RocksSnapshot(RocksEngine engine, RocksDatabase database) {
         this.engine = engine;
         this.database = database;
@@ -69,7 +73,9 @@ final class RocksSnapshot implements EngineSnapshot {
         engine.forget(this);
     }
 
-    /** Inside the guard, or when nobody is. */
+    /**
+     * The caller holds the guard, or the guard has no users.
+     */
     void release() {
         if (released.compareAndSet(false, true)) {
             database.db.releaseSnapshot(snapshot);
@@ -77,7 +83,9 @@ final class RocksSnapshot implements EngineSnapshot {
         }
     }
 
-    /** What is read once, from one end to the other, must not drive out of the cache what others read again. */
+    /**
+     * A one-time full scan must not evict hot blocks from the cache.
+     */
     private ReadOptions readOptions() {
         if (released.get()) {
             throw new EngineException("the snapshot is closed, or the state was replaced");

@@ -1,4 +1,7 @@
-/** Ordered buckets of bytes with atomic batches, on RocksDB or on the heap; knows nothing of keys and revisions. */
+/**
+ * The storage engine: ordered buckets of bytes with atomic batches, on RocksDB or in memory. It has
+ * no MVCC logic.
+ */
 @NullMarked
 package io.metastore.storage.engine;
 

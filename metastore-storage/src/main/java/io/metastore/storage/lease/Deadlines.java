@@ -7,11 +7,10 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Timers in the order of their deadlines, made for deadlines that mostly move back. Not thread-safe.
- *
- * <p>Moving a deadline back costs one field write: the timer stays where it is queued and goes to its real place when it
- * gets to the front. Moving it forward, or cancelling it, leaves a dead node behind; once these outnumber the living the
- * heap is made anew.
+ * A timer heap optimized for deadlines that are usually extended. Not thread-safe.
+ * <p>Extending a deadline is one field write; the timer is requeued when it reaches the front.
+ * Shortening or cancelling it leaves a dead node, and the heap is rebuilt when dead nodes outnumber
+ * live ones.
  */
 final class Deadlines<T> {
     private static final int DEAD_NODES_TOLERATED = 1024;

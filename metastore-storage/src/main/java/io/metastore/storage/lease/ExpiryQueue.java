@@ -15,17 +15,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which lease ends next. It has no thread and decides nothing: the leader's lease keeper asks it what is over and
- * proposes the end, and a lease leaves only when the log has revoked it.
- *
- * <p>STANDBY: time does not count, no lease ends. {@link #promote} → PRIMARY: each lease has a deadline.
- * {@link #demote} → STANDBY.
- *
- * <p>A lease of a PRIMARY is counting until its deadline, and expiring from then on: no wish to renew it is heard any
- * more, so that nobody is promised time by one and robbed of it by the other.
- *
- * <p>Any thread may call. The lock is held for a few map and heap steps; only {@code promote}, {@code reset} and
- * {@code idsByRemaining} hold it for a walk over all leases.
+ * Orders leases by expiry time. It is passive: the leader's lease keeper polls it and proposes
+ * revocations, and a lease is removed only when its revocation is applied.
+ * <p>In STANDBY no lease expires. {@link #promote} switches to PRIMARY, where each lease has a
+ * deadline, and {@link #demote} switches back.
+ * <p>After its deadline a lease is expiring and cannot be renewed, so a pending revocation never
+ * undoes an acknowledged renewal.
+ * <p>Thread-safe. The lock is held for a few map and heap operations, except in {@code promote},
+ * {@code reset} and {@code idsByRemaining}, which visit all leases.
  */
 public final class ExpiryQueue implements LeaseListener {
     /** A revocation that came to nothing is proposed again after this time. */
@@ -53,7 +50,9 @@ public final class ExpiryQueue implements LeaseListener {
     @GuardedBy("lock")
     private boolean primary;
 
-    /** How much of its time a lease has left, as the leader is to write it into the log. */
+    /**
+     * The remaining TTL of a lease, for the leader to replicate.
+     */
     public record Checkpoint(long id, long remainingSeconds) {}
 
     private static final class Entry {
@@ -141,8 +140,9 @@ public final class ExpiryQueue implements LeaseListener {
     }
 
     /**
-     * This member counts the time from now on. Each lease gets what is left of it as far as the log knows, and
-     * {@code extensionNanos} on top for the time that nobody could renew it. Leases that would end together are spread.
+     * Starts tracking expiry. Each lease gets its replicated remaining TTL, plus {@code
+     * extensionNanos} for the time in which it could not be renewed. Simultaneous expiries are
+     * spread out.
      */
     public void promote(long extensionNanos) {
         synchronized (lock) {
@@ -153,7 +153,9 @@ public final class ExpiryQueue implements LeaseListener {
         }
     }
 
-    /** Another member counts, or none: nothing ends here, and who waits for an end is told. */
+    /**
+     * Stops tracking expiry, and notifies callers that wait for a revocation.
+     */
     public void demote() {
         List<CompletableFuture<Boolean>> waiting;
         synchronized (lock) {
@@ -196,8 +198,9 @@ public final class ExpiryQueue implements LeaseListener {
     }
 
     /**
-     * Up to {@code max} leases whose time is over. They are expiring now, and come again if they are not revoked soon. With
-     * very many leases there may be more even if these are fewer: {@link #nanosToNext} is 0 then.
+     * Returns up to {@code max} expired leases and marks them as expiring. They are returned again
+     * unless revoked soon. With very many leases, more may be due even after a short result; {@link
+     * #nanosToNext} is then 0.
      */
     public List<Long> takeExpired(int max) {
         synchronized (lock) {
@@ -213,7 +216,9 @@ public final class ExpiryQueue implements LeaseListener {
         }
     }
 
-    /** Up to {@code max} long leases whose remaining time is to be written into the log. */
+    /**
+     * Returns up to {@code max} long leases that are due for a checkpoint.
+     */
     public List<Checkpoint> takeCheckpoints(int max) {
         synchronized (lock) {
             long now = now();
@@ -234,14 +239,19 @@ public final class ExpiryQueue implements LeaseListener {
         }
     }
 
-    /** For how long {@link #takeExpired} has nothing; {@link Long#MAX_VALUE} for ever. */
+    /**
+     * The time until {@link #takeExpired} has work; {@link Long#MAX_VALUE} if there is no deadline.
+     */
     public long nanosToNextEnd() {
         synchronized (lock) {
             return nanosTo(ends.next());
         }
     }
 
-    /** As above, for {@link #takeCheckpoints} too. For who takes them: one that is due stays so until it is taken. */
+    /**
+     * The time until the next expiry or checkpoint. Only for callers of {@link #takeCheckpoints},
+     * because a checkpoint stays due until it is taken.
+     */
     public long nanosToNext() {
         synchronized (lock) {
             return nanosTo(Math.min(ends.next(), checkpoints.next()));
@@ -252,7 +262,10 @@ public final class ExpiryQueue implements LeaseListener {
         return deadline == Long.MAX_VALUE ? Long.MAX_VALUE : Math.max(0, deadline - now());
     }
 
-    /** What is left of the lease, less than 0 if it is overdue; empty if it is unknown or its time is counted elsewhere. */
+    /**
+     * The remaining TTL, negative if overdue. Empty if the lease is unknown or this queue is in
+     * STANDBY.
+     */
     public OptionalLong remainingNanos(long id) {
         synchronized (lock) {
             Entry entry = entries.get(id);
@@ -260,7 +273,9 @@ public final class ExpiryQueue implements LeaseListener {
         }
     }
 
-    /** All leases, those that end first first; by id where time does not count. */
+    /**
+     * All lease IDs, earliest expiry first; ordered by ID in STANDBY.
+     */
     public List<Long> idsByRemaining() {
         List<long[]> leases;
         synchronized (lock) {

@@ -7,10 +7,11 @@ import java.io.UncheckedIOException;
 import java.util.Locale;
 
 /**
- * A lease as the log has granted it. How much of its time is left is known to the leader's {@link ExpiryQueue} alone.
- *
- * @param ttlSeconds the time granted
- * @param remainingSeconds what was left when the leader last said so through the log; 0 if it never did, or after a renewal
+ * The replicated state of a lease. Only the leader's {@link ExpiryQueue} knows its current
+ * remaining TTL.
+ * @param ttlSeconds the granted TTL
+ * @param remainingSeconds the remaining TTL at the last checkpoint; 0 if there was none, or after a
+ * renewal
  */
 public record Lease(long id, long ttlSeconds, long remainingSeconds) {
     /** The id that means "no lease". */
@@ -59,7 +60,9 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
         return bytes;
     }
 
-    /** Of etcd's stored lease. */
+    /**
+     * Decodes a lease in etcd's storage format.
+     */
     public static Lease decode(byte[] stored) {
         CodedInputStream in = CodedInputStream.newInstance(stored);
         long id = NONE;

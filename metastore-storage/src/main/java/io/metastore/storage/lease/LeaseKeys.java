@@ -18,8 +18,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which keys are attached to which lease: rows of the engine, id then key, read by cursor and never held in memory but
- * for what the open batch changes. Apply thread, except {@link #stored}, {@link #page}, {@link #size} and {@link #has}.
+ * The index of keys attached to leases, stored in the engine by lease ID and key. It is read by
+ * cursor, and only the open batch's changes are in memory. Confined to the apply thread, except for
+ * {@link #stored}, {@link #page}, {@link #size} and {@link #has}.
  */
 final class LeaseKeys {
     private static final byte[] NOTHING = {};

@@ -2,7 +2,10 @@ package io.metastore.storage.lease;
 
 import java.util.Collection;
 
-/** Told of each change of the leases once it is published, in log order, on the apply thread. Must not block. */
+/**
+ * Notified of each lease change once it is published, in log order, on the apply thread. Must not
+ * block.
+ */
 public interface LeaseListener {
     void granted(Lease lease);
 
@@ -10,6 +13,8 @@ public interface LeaseListener {
 
     void revoked(long id);
 
-    /** All is different: this is what there is now. */
+    /**
+     * Replaces all known leases with these.
+     */
     void reset(Collection<Lease> leases);
 }

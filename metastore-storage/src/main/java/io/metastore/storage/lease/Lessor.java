@@ -18,11 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases as the log has granted, checkpointed and revoked them, and the keys attached to them. Time plays no part
- * here.
- *
- * <p>The apply thread changes it and sees its changes at once; others see them, and listeners hear of them, when the batch
- * is in the engine. At start the leases are loaded, their keys never.
+ * The replicated leases and their attached keys. It does not track time.
+ * <p>The apply thread sees its own changes immediately. Readers and listeners see them once the
+ * batch is written to the engine. Leases are loaded at start-up, but their keys are not.
  */
 public final class Lessor {
     private final KvEngine engine;
@@ -48,7 +46,9 @@ public final class Lessor {
         return Optional.ofNullable(leases.get(id));
     }
 
-    /** In no order. */
+    /**
+     * Returns all leases, unordered.
+     */
     public Collection<Lease> all() {
         return List.copyOf(leases.values());
     }
@@ -63,20 +63,19 @@ public final class Lessor {
     }
 
     /**
-     * The first of {@link #keysOf}.
-     *
-     * @param after a key that they are to be above; null for none
-     * @param mostKeys so many at most
-     * @param enoughBytes no further key once they are so long together
+     * Returns a page of {@link #keysOf}.
+     * @param after the exclusive lower bound; null for none
+     * @param mostKeys the maximum number of keys
+     * @param enoughBytes the page ends once its keys reach this total size
      */
     public List<Key> pageOf(long id, @Nullable Key after, int mostKeys, long enoughBytes) {
         return keys.page(id, after, mostKeys, enoughBytes);
     }
 
     /**
-     * How many keys {@link #keysOf} would give, and how long they are together: there may be more than fit into memory.
-     *
-     * @param mostKeys where counting ends
+     * The count and total size of {@link #keysOf}, without loading the keys, which may not fit in
+     * memory.
+     * @param mostKeys counting stops at this number
      */
     public RangeSize sizeOf(long id, long mostKeys) {
         return keys.size(id, mostKeys);
@@ -87,7 +86,10 @@ public final class Lessor {
         return keys.has(id, key);
     }
 
-    /** The listener first hears {@code reset} with what there is. Before the first command, or on the apply thread. */
+    /**
+     * Adds a listener, which first receives {@code reset} with the current leases. Call it before
+     * the first command or on the apply thread.
+     */
     public void addListener(LeaseListener listener) {
         listeners.add(listener);
         listener.reset(all());
@@ -105,7 +107,9 @@ public final class Lessor {
         return keys.attached(id);
     }
 
-    /** The first and the last of them, which may be one key; empty if there is none. */
+    /**
+     * The first and last attached key, which may be the same; empty if there are none.
+     */
     public List<Key> endsNow(long id) {
         return keys.ends(id);
     }
@@ -115,7 +119,9 @@ public final class Lessor {
         news.add(listener -> listener.granted(lease));
     }
 
-    /** Writes down how much time is left; an unknown lease is passed over. */
+    /**
+     * Records the remaining TTL. An unknown lease is ignored.
+     */
     public void checkpoint(EngineBatch batch, long id, long remainingSeconds) {
         findNow(id).ifPresent(lease -> {
             Lease checkpointed = lease.withRemaining(remainingSeconds);
@@ -124,7 +130,9 @@ public final class Lessor {
         });
     }
 
-    /** Ends a lease whose keys are deleted, and with that detached. */
+    /**
+     * Removes a lease whose keys are already deleted and thus detached.
+     */
     public void revoke(EngineBatch batch, long id) {
         assert keys.attached(id).isEmpty() : "lease " + id + " still has keys";
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
@@ -140,12 +148,16 @@ public final class Lessor {
         keys.detach(batch, id, key);
     }
 
-    /** Forgets what was attached to leases that do not exist: a database of etcd can hold such keys. */
+    /**
+     * Removes attachments to nonexistent leases, which an etcd database can contain.
+     */
     public void detachFromUnknown(EngineBatch batch) {
         keys.detachUnless(batch, this::existsNow);
     }
 
-    /** The batch is in the engine: others may see what it changed, and are told. */
+    /**
+     * Makes the batch's changes visible and notifies listeners. Call it after the engine write.
+     */
     public void publish() {
         keys.forgetChanges();
         if (news.isEmpty()) {
@@ -165,7 +177,9 @@ public final class Lessor {
         news.clear();
     }
 
-    /** Takes everything from the engine anew. */
+    /**
+     * Reloads all leases from the engine.
+     */
     public void reload() {
         keys.forgetChanges();
         changes.clear();

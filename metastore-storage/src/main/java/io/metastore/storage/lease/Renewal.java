@@ -6,22 +6,24 @@ import java.util.concurrent.CompletableFuture;
 public sealed interface Renewal {
 
     /**
-     * It has its full time again.
-     *
-     * @param clearCheckpoint the log says that less is left: it must be told otherwise before the client is
+     * The lease has its full TTL again.
+     * @param clearCheckpoint whether a checkpoint with a shorter TTL must be cleared through the
+     * log before responding
      */
     record Renewed(long ttlSeconds, boolean clearCheckpoint) implements Renewal {}
 
     record Unknown() implements Renewal {}
 
     /**
-     * Its time was over before the wish came, and the log is about to say so.
-     *
-     * @param gone completes with true once the lease is revoked, with false if this member ceases to count its time.
-     *     It completes on the thread that applies the log, so what follows must go elsewhere ({@code …Async})
+     * The lease expired before the renewal, and its revocation is pending.
+     * @param gone completes with true once the lease is revoked, or false if this member is
+     * demoted. It completes on the apply thread, so dependent work must use the {@code …Async}
+     * methods
      */
     record Expiring(CompletableFuture<Boolean> gone) implements Renewal {}
 
-    /** Another member counts the time of leases. */
+    /**
+     * This member does not track lease expiry.
+     */
     record NotPrimary() implements Renewal {}
 }

@@ -1,4 +1,6 @@
-/** Leases: what the log says of them, and which of them ends next. */
+/**
+ * Replicated leases, their attached keys, and the expiry queue.
+ */
 @NullMarked
 package io.metastore.storage.lease;
 

@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The blocks that cover a range with their numbers of live keys, all as of one revision. Belongs to one thread. */
+/**
+ * A copy of the count blocks that cover a range, with their live key counts at one revision. Not
+ * thread-safe.
+ */
 final class BlockCopy {
     private final long revision;
     private final @Nullable Key end;
@@ -14,8 +17,8 @@ final class BlockCopy {
     private @Nullable Key afterLast;
 
     /**
-     * @param revision what the counts are of
-     * @param end of what is to be covered; null is the last key
+     * @param revision the revision of the counts
+     * @param end the end of the range; null means unbounded
      */
     BlockCopy(long revision, @Nullable Key end) {
         this.revision = revision;
@@ -44,12 +47,16 @@ final class BlockCopy {
         return counts[block];
     }
 
-    /** Is the key behind all that is to be covered? */
+    /**
+     * Whether the key lies after the range.
+     */
     boolean isBehind(Key key) {
         return end != null && key.compareTo(end) >= 0;
     }
 
-    /** False if the block starts behind all that is to be covered. */
+    /**
+     * Returns false if the block starts after the range.
+     */
     boolean add(Key start, long count) {
         if (isBehind(start)) {
             return false;
@@ -63,12 +70,16 @@ final class BlockCopy {
         return true;
     }
 
-    /** The start of the first block that is not here. */
+    /**
+     * Sets the start of the first block after the copied ones.
+     */
     void endsAt(@Nullable Key next) {
         afterLast = next;
     }
 
-    /** Takes back a change that is later than the revision, of a key in a block from {@code first} on, if it is in one. */
+    /**
+     * Undoes a change made after the revision, if its key is in a block from {@code first} on.
+     */
     void takeBack(LiveDelta delta, int first) {
         if (afterLast != null && delta.key().compareTo(afterLast) >= 0) {
             return;

@@ -6,9 +6,9 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * Puts a {@link ResponseBody} together from small fields and from stored bytes, which it refers to and does not copy.
- * Fields are written in the order of the calls; zeros and falses are left out, as proto3 wants. What becomes too large to be
- * sent is only measured. One use, one thread.
+ * Builds a {@link ResponseBody} from small fields and references to stored bytes, without copying
+ * those. Fields are written in call order, and proto3 defaults are omitted. A body too large to
+ * send is only measured. Single-use and not thread-safe.
  */
 public final class BodyBuilder {
     private static final int WIRE_VARINT = 0;
@@ -31,7 +31,9 @@ public final class BodyBuilder {
         this(2);
     }
 
-    /** @param expectedParts how many stored values it will refer to, about */
+    /**
+     * @param expectedParts the approximate number of stored values
+     */
     public BodyBuilder(int expectedParts) {
         parts = new byte[2 * expectedParts + 1][];
         offsets = new int[parts.length];
@@ -66,14 +68,18 @@ public final class BodyBuilder {
         return this;
     }
 
-    /** A message of which the first fields are given as bytes and the others as a body. */
+    /**
+     * Adds a message that consists of the given bytes followed by a body.
+     */
     public BodyBuilder message(int field, byte[] header, ResponseBody rest) {
         open(field, header.length + rest.size());
         append(header, 0, header.length);
         return body(rest);
     }
 
-    /** The start of a message: its fields, {@code length} bytes of them, are what is added next. */
+    /**
+     * Starts a nested message. The next {@code length} bytes added are its fields.
+     */
     public BodyBuilder open(int field, long length) {
         tag(field, WIRE_BYTES);
         number(length);
@@ -191,8 +197,7 @@ public final class BodyBuilder {
         @Override
         public void writeTo(OutputStream target) throws IOException {
             if (size > ResponseBody.MAX_BYTES) {
-                throw new IOException(
-                        String.format(Locale.ROOT, "a body of %d bytes, which is more than can be sent", size));
+                throw new IOException(String.format(Locale.ROOT, "a body of %d bytes is too large to send", size));
             }
             for (int i = 0; i < parts.length; i++) {
                 target.write(parts[i], offsets[i], lengths[i]);

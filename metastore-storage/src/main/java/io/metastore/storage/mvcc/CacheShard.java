@@ -6,14 +6,19 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the parts into which a {@link RecordCache} is divided by the hashes of its keys, each with a lock of its own.
+ * One hash shard of a {@link RecordCache}, with its own lock.
  */
 final class CacheShard {
-    /** A longer version is written to the cache with its bytes only if the key has been read; else with its numbers alone. */
+    /**
+     * A write caches a larger version's value only if the key has been read; otherwise it caches
+     * only the metadata.
+     */
     static final int MAX_WRITTEN_BYTES = 1 << 10;
 
     private static final int STRIPES = 1 << 6;
-    /** Readers' misses that are remembered: about as many as there are records in memory. */
+    /**
+     * The number of read misses remembered: about as many as there are records in memory.
+     */
     private static final int MISSED = 1 << 11;
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -21,12 +26,12 @@ final class CacheShard {
     private final @Nullable SpillFile file;
     private final @Nullable SpillRegion region;
     private final AtomicIntegerArray stamps = new AtomicIntegerArray(STRIPES);
-    // Hashes of keys, one a slot.
+    // Key hashes, one per slot.
     private final int[] missed = new int[MISSED];
 
     /**
-     * @param maxBytes of the records in memory
-     * @param share of the file, as long as both are there
+     * @param maxBytes the limit for records in memory
+     * @param share this shard's region of the spill file, if there is one
      */
     CacheShard(long maxBytes, @Nullable SpillFile file, @Nullable SpillRegion share) {
         this.records = new KeyedBytes(maxBytes, share == null ? KeyedBytes.EvictionListener.NONE : share);
@@ -35,8 +40,8 @@ final class CacheShard {
     }
 
     /**
-     * The version with its bytes. Null if they are not cached, or if they are in the file, which is slow at the moment, and
-     * the caller must not wait.
+     * Returns the version with its value. Null on a miss, or if it is in the spill file, the file
+     * is currently slow and the caller must not block.
      */
     @Nullable
     Head get(Key key, int hash, boolean mayWait) {
@@ -77,7 +82,9 @@ final class CacheShard {
         return HeadRecord.decodeWhole(key, record, start, end);
     }
 
-    /** The version, perhaps its numbers only, which {@code history} completes. */
+    /**
+     * Returns the version, possibly metadata only. {@code history} loads its value on demand.
+     */
     @Nullable
     Head numbers(Key key, int hash, History history) {
         byte[] bytes = key.bytes();
@@ -109,7 +116,10 @@ final class CacheShard {
         return stamps.get(stripe(hash));
     }
 
-    /** Adds what was found in the engine, unless the key may have been written since the stamp was taken. */
+    /**
+     * Adds a record read from the engine, unless the key may have been written since the stamp was
+     * taken.
+     */
     void offer(byte[] key, int hash, byte[] stored, int stamp) {
         lock.lock();
         try {
@@ -140,7 +150,8 @@ final class CacheShard {
      * @param scratch of {@link HeadRecord#MAX_NUMBERS_BYTES}
      */
     void written(Head head, int hash, byte[] scratch) {
-        // Before the lock: a reader that adds an older version meanwhile does so before we look, or not at all.
+        // Bump the stamp before locking, so that a reader inserts an older version either before
+        // our lookup or not at all.
         stamps.incrementAndGet(stripe(hash));
         byte[] key = head.key().bytes();
         lock.lock();
@@ -234,9 +245,11 @@ final class CacheShard {
         }
     }
 
-    /** Takes a copy of what is in the file, if it is asked for again and again. */
+    /**
+     * Copies a repeatedly requested record from the spill file to memory.
+     */
     private void promote(byte[] key, int hash, byte[] record, int start, int end, int stamp) {
-        // Without the lock, so perhaps wrong: then it is the next time.
+        // An unlocked check. If it is wrong, a later read promotes the record.
         if (records.isFull() && !isMissedAgain(hash)) {
             return;
         }
@@ -267,8 +280,8 @@ final class CacheShard {
     }
 
     /**
-     * When memory is full, a key is let in when it is missed a second time: else reads all over a large key space would only
-     * push out one another.
+     * A full cache admits a key only on its second miss. Otherwise reads spread over a large
+     * keyspace would thrash it.
      */
     private boolean isLetIn(byte[] key, int hash, int payloadLength) {
         return !records.isFullFor(key.length, payloadLength) || isMissedAgain(hash);

@@ -1,6 +1,9 @@
 package io.metastore.storage.mvcc;
 
-/** History was asked for below the compact revision. It is an answer, not a fault, so it carries no stack trace. */
+/**
+ * A read requested history below the compact revision. This is an expected result, so it has no
+ * stack trace.
+ */
 public final class CompactedException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -3,10 +3,9 @@ package io.metastore.storage.mvcc;
 import io.metastore.storage.engine.EngineReader;
 
 /**
- * Where compaction stands.
- *
- * @param scheduled oldest revision that can be read; -1 if there never was a compaction
- * @param finished up to where erasing is complete; -1 if it never was
+ * The progress of compaction.
+ * @param scheduled the oldest readable revision; -1 if there never was a compaction
+ * @param finished the revision up to which erasing is complete; -1 if none has completed
  */
 public record CompactionMarks(long scheduled, long finished) {
     public static final CompactionMarks NONE = new CompactionMarks(-1, -1);

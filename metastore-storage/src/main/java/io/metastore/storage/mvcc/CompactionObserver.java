@@ -1,6 +1,8 @@
 package io.metastore.storage.mvcc;
 
-/** Told of the erasing of compacted history, on the thread that does it. Must not block. */
+/**
+ * Notified of the physical removal of compacted history, on the compaction thread. Must not block.
+ */
 public interface CompactionObserver {
     CompactionObserver NONE = new CompactionObserver() {
         @Override
@@ -10,14 +12,15 @@ public interface CompactionObserver {
         public void finished(long nanos, long erased) {}
     };
 
-    /** One slice is erased; what is erased in one go may keep writers waiting. */
+    /**
+     * One slice was erased. Writers may be blocked for the duration of a slice.
+     */
     void slice(long nanos);
 
     /**
-     * A compaction has erased all that it made superfluous, or has been given up.
-     *
-     * @param nanos from its first slice on, with the pauses
-     * @param erased records
+     * A compaction has finished or was abandoned.
+     * @param nanos the time since its first slice, including pauses
+     * @param erased the number of records removed
      */
     void finished(long nanos, long erased);
 }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Erases what compactions left behind, in slices, on its own thread {@code compact}. What readers may see does not depend
- * on it. A compaction that was cut short by a stop or crash goes on after the next start.
+ * Erases compacted history in slices, on the {@code compact} thread. Its progress does not affect
+ * read results. A compaction interrupted by a shutdown or crash resumes after restart.
  */
 public final class Compactor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
@@ -43,7 +43,9 @@ public final class Compactor implements AutoCloseable {
         findUnfinished();
     }
 
-    /** From now on this one is told, instead of the one before. */
+    /**
+     * Replaces the observer.
+     */
     public void observe(CompactionObserver told) {
         observer = told;
     }
@@ -64,8 +66,8 @@ public final class Compactor implements AutoCloseable {
     }
 
     /**
-     * Completes when everything that the compaction to {@code revision} makes superfluous is erased; cancelled where nothing
-     * is erased any more.
+     * Completes when the compaction to {@code revision} is physically done. Cancelled if the
+     * compactor has stopped.
      */
     public CompletableFuture<Void> erased(long revision) {
         lock.lock();
@@ -85,7 +87,9 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /** Stops between two slices and waits for that, half a minute at most; futures still open are cancelled. */
+    /**
+     * Stops after the current slice, waiting up to 30 seconds, and cancels pending futures.
+     */
     @Override
     public void close() {
         close(CLOSE_MILLIS);

@@ -15,7 +15,9 @@ final class CountBlocks {
     static final class Block {
         final Key start;
         long count;
-        /** The revision that the stored count is of; later changes are not in it. */
+        /**
+         * The revision of the stored count, which excludes later changes.
+         */
         long storedAt;
         /** No key of the block was created or deleted after this revision. */
         long changedAt;

@@ -7,11 +7,11 @@ import io.metastore.storage.engine.KvEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code kv} family behind its caches: the newest record of each key, tombstones too until compaction passes them.
- * It may be ahead of the published revision; {@link History} leads back.
- *
- * <p>A long KeyValue is in history only, and {@code kv} has its numbers: written twice, it would cost the disk more than a read
- * that looks twice.
+ * Cached access to the {@code kv} column family, which holds the newest record of each key,
+ * including tombstones until they are compacted. It may be ahead of the published revision; older
+ * versions are in {@link History}.
+ * <p>For a large KeyValue {@code kv} holds only the metadata, because writing it twice would cost
+ * more I/O than a second lookup on reads.
  */
 final class CurrentKeys {
     private static final byte[] NOTHING = {};
@@ -20,10 +20,10 @@ final class CurrentKeys {
     private final RecordCache cache;
     private final History history;
     private final int maxWholeBytes;
-    // Of who writes.
+    // Confined to the writer.
     private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
-    // Of who writes: the key that he last looked for since he wrote, null if none, and what he found. Only tombstones
-    // can go meanwhile, erased by compaction, and those count as nothing by then.
+    // The writer's last lookup since its last write (null if none), and the result. Meanwhile
+    // compaction can only remove tombstones, which by then are equivalent to no record.
     private @Nullable Key lookedFor;
     private @Nullable Head found;
 
@@ -35,14 +35,18 @@ final class CurrentKeys {
         this.maxWholeBytes = maxWholeBytes;
     }
 
-    /** By one thread; the version is in history when the batch is written. */
+    /**
+     * Writer only. The version must be in history once the batch is written.
+     */
     void put(EngineBatch batch, Head head) {
         boolean isWhole = storesValueOf(head);
         int length = isWhole ? head.record().encodeHeader(scratch) : HeadRecord.encodeNumbers(head, scratch);
         batch.put(Bucket.KV, head.key().bytes(), scratch, length, isWhole ? head.keyValue() : NOTHING);
     }
 
-    /** The newest version with its bytes, a tombstone perhaps; null if there is no record. */
+    /**
+     * The newest version with its value, possibly a tombstone; null if there is no record.
+     */
     @Nullable
     Head newest(Key key) {
         Head cached = cache.get(key);
@@ -61,15 +65,18 @@ final class CurrentKeys {
         return HeadRecord.decodeWhole(key, stored, 0, stored.length);
     }
 
-    /** As {@link #newest} if it can be had at once, else null. */
+    /**
+     * Like {@link #newest}, but returns null instead of blocking.
+     */
     @Nullable
     Head newestIfHot(Key key) {
         return cache.getIfQuick(key);
     }
 
     /**
-     * As {@link #newest}, perhaps only its numbers, for the apply thread. Who compares a key and puts it asks for it
-     * three times in a row; it is looked for once, because a new one has to be looked for in the engine.
+     * Like {@link #newest} for the apply thread, possibly metadata only. A compare-and-put requests
+     * its key three times in a row. The result is memoized, because a new key needs an engine
+     * lookup.
      */
     @Nullable
     Head newestForWriter(Key key) {
@@ -110,13 +117,17 @@ final class CurrentKeys {
         cache.written(head);
     }
 
-    /** Apply thread, when the engine has been given another content. */
+    /**
+     * Apply thread, after a snapshot restore.
+     */
     void clearCache() {
         lookedFor = null;
         cache.clear();
     }
 
-    /** Newest records of a range in key order, or against it. */
+    /**
+     * Scans the newest records of a range in ascending or descending key order.
+     */
     Scan scan(KeyRange range, boolean reverse) {
         byte[] from = range.start().bytes();
         byte[] to = range.end() == null ? null : range.end().bytes();
@@ -124,7 +135,9 @@ final class CurrentKeys {
                 reverse ? engine.reverseCursor(Bucket.KV, from, to) : engine.cursor(Bucket.KV, from, to), history);
     }
 
-    /** A walk over newest records. Belongs to one thread. */
+    /**
+     * A cursor over newest records. Not thread-safe.
+     */
     static final class Scan implements AutoCloseable {
         private final Cursor cursor;
         private final History history;
@@ -143,7 +156,9 @@ final class CurrentKeys {
             return Key.of(cursor.key());
         }
 
-        /** The version; of a long one its numbers only. */
+        /**
+         * The current version; metadata only if its value is large.
+         */
         Head head() {
             byte[] stored = cursor.value();
             return HeadRecord.isNumbersOnly(stored, 0)

@@ -4,10 +4,11 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 
 /**
- * The account of the store's size as quotas see it. {@code inUse} grows with what is written and falls with compaction;
- * {@code allocated} is the most it has been since the last defragmentation, as with a file that keeps its free pages.
- *
- * <p>Changed under the store's write lock, but for {@code pending}, which is the apply thread's. Read by any thread.
+ * Tracks the database size for quotas. {@code inUse} grows with writes and falls with compaction;
+ * {@code allocated} is its peak since the last defragmentation, as with a file that keeps its free
+ * pages.
+ * <p>Changed under the store's write lock, except for {@code pending}, which is confined to the
+ * apply thread. Read by any thread.
  */
 public final class DbSize {
     /** What an empty store counts as. */

@@ -6,11 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One compaction's erasing: walks history from the last compact revision to the new one and removes each superseded put,
- * and each tombstone below the new mark with its entry in {@code kv}. A tombstone at the mark stays until the next time.
- * Owned by the thread that runs {@link Compactor}.
- *
- * <p>How far it got is stored with every slice, so that after a crash nothing is counted as released twice.
+ * The physical phase of one compaction: scans history from the last compact revision to the new one
+ * and removes each superseded put, and each tombstone below the new compact revision with its entry
+ * in {@code kv}. A tombstone at that revision stays until the next compaction. Owned by the thread
+ * that runs {@link Compactor}.
+ * <p>Progress is stored with every slice, so that after a crash nothing is counted as released
+ * twice.
  */
 final class Erasure {
     private final MvccStore store;

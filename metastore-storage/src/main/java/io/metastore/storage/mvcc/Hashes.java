@@ -8,8 +8,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes of revisions: made when asked for, but for those of the newest compactions, which are of what was there before the
- * erasing and are kept. Any thread.
+ * Computes KV hashes on demand, and caches those of recent compactions, which were computed before
+ * erasing. Thread-safe.
  */
 final class Hashes {
     private static final int KEPT = 10;

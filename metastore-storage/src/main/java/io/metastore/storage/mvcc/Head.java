@@ -8,11 +8,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One version of a key: what {@code mvccpb.KeyValue} says of it, and which record it supersedes. Immutable. It may know its
- * numbers only; then the bytes are read from history when asked for.
+ * One version of a key: the fields of {@code mvccpb.KeyValue} and the record that it supersedes.
+ * Immutable. It may hold only the metadata, and then loads the value from history on demand.
  */
 public final class Head {
-    // Null until asked for, of a version that a scan has found: the key is in the bytes.
+    // Decoded lazily from the stored bytes for a version found by a scan.
     private @Nullable Key key;
     private final RecordHeader record;
     private final long createRevision;
@@ -49,12 +49,16 @@ public final class Head {
         this.history = history;
     }
 
-    /** A version of which the numbers are known, and where to read the rest. */
+    /**
+     * Creates a metadata-only version that can load its value later.
+     */
     static Head ofNumbers(Key key, RecordHeader record, long createRevision, long version, long lease, History source) {
         return new Head(key, record, createRevision, version, lease, 0, 0, null, 0, source);
     }
 
-    /** Reads the KeyValue that lies in {@code buffer} from {@code offset} on, as many bytes as the record says. */
+    /**
+     * Parses the KeyValue at {@code offset} in {@code buffer}. The record header gives its length.
+     */
     static Head parse(@Nullable Key key, RecordHeader record, byte[] buffer, int offset) {
         int end = offset + record.keyValueBytes();
         long createRevision = 0;
@@ -115,7 +119,9 @@ public final class Head {
         return lease;
     }
 
-    /** The marshaled {@code mvccpb.KeyValue}; shared, not to be changed. */
+    /**
+     * The marshaled {@code mvccpb.KeyValue}. The array is shared and must not be modified.
+     */
     public byte[] keyValue() {
         Head full = full();
         byte[] bytes = full.buffer();
@@ -132,12 +138,16 @@ public final class Head {
                         .slice());
     }
 
-    /** Compares the stored value with {@code that}, bytes unsigned. */
+    /**
+     * Compares the stored value with {@code that} as unsigned bytes.
+     */
     public int compareValue(ByteString that) {
         return ByteString.unsignedLexicographicalComparator().compare(value(), that);
     }
 
-    /** As above with the value of another version. */
+    /**
+     * Compares the values of two versions as unsigned bytes.
+     */
     int compareValue(Head that) {
         Head ours = full();
         Head theirs = that.full();
@@ -164,7 +174,9 @@ public final class Head {
         return buffer != null;
     }
 
-    /** This version with its bytes. */
+    /**
+     * Returns this version with its value loaded.
+     */
     Head full() {
         if (buffer != null) {
             return this;
@@ -175,7 +187,9 @@ public final class Head {
         return history.fill(this);
     }
 
-    /** This version without its bytes, which {@code source} will be asked for. */
+    /**
+     * Returns a metadata-only copy that loads its value from {@code source}.
+     */
     Head slim(History source) {
         return buffer == null ? this : ofNumbers(key(), record, createRevision, version, lease, source);
     }
@@ -185,11 +199,14 @@ public final class Head {
         return parse(key, record, stored, stored.length - keyValueLength());
     }
 
-    /** Array in which the marshaled KeyValue lies from {@link #offset} on, {@link #keyValueLength} bytes. */
+    /**
+     * The array that holds the marshaled KeyValue: {@link #keyValueLength} bytes at {@link
+     * #offset}.
+     */
     byte[] buffer() {
         if (buffer == null) {
             throw new IllegalStateException(
-                    String.format(Locale.ROOT, "the bytes of %s are not here", record.revision()));
+                    String.format(Locale.ROOT, "the value of %s is not loaded", record.revision()));
         }
         return buffer;
     }

@@ -3,11 +3,11 @@ package io.metastore.storage.mvcc;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How {@code kv} and the cache before it keep the newest version of a key: as history does, with its bytes, or its numbers
- * alone, which is all that a put has to know of the version before it. The bytes are in history then.
- *
- * <p>Numbers alone: flags with one more, main, sub and what is superseded as in {@link RecordHeader}; then the length of the KeyValue,
- * the creation's revision, the version and the lease, all base-128.
+ * The encoding of a key's newest version in {@code kv} and its cache. It is either the full history
+ * record or only the metadata ("numbers"), which is all that a put needs from the previous version.
+ * The value is then in history.
+ * <p>Metadata format: flags (with one extra bit), main, sub and the superseded record as in {@link
+ * RecordHeader}; then KeyValue length, create revision, version and lease, all as varints.
  */
 final class HeadRecord {
     static final int MAX_NUMBERS_BYTES = RecordHeader.MAX_HEADER_BYTES + 4 * Varints.MAX_BYTES;
@@ -19,7 +19,9 @@ final class HeadRecord {
         return (payload[at] & NUMBERS_ONLY) != 0;
     }
 
-    /** Writes the numbers and returns how many bytes they take. */
+    /**
+     * Encodes the metadata and returns its length.
+     */
     static int encodeNumbers(Head head, byte[] target) {
         int at = head.record().encodeHeader(target);
         target[0] |= NUMBERS_ONLY;
@@ -29,13 +31,18 @@ final class HeadRecord {
         return Varints.put(target, at, head.lease());
     }
 
-    /** The version with its bytes, which stay where they are. Of a payload that has them. */
+    /**
+     * Decodes a full record without copying its bytes.
+     */
     static Head decodeWhole(@Nullable Key key, byte[] payload, int start, int end) {
         RecordHeader record = RecordHeader.decode(payload, start, end);
         return Head.parse(key, record, payload, end - record.keyValueBytes());
     }
 
-    /** What is said before the KeyValue, of either form. The first {@link #MAX_NUMBERS_BYTES} of the payload are enough. */
+    /**
+     * Decodes the header of either form. The first {@link #MAX_NUMBERS_BYTES} of the payload are
+     * enough.
+     */
     static RecordHeader entry(byte[] payload, int start, int end) {
         RecordHeader record = RecordHeader.decode(payload, start, end);
         return isNumbersOnly(payload, start)
@@ -43,7 +50,10 @@ final class HeadRecord {
                 : record;
     }
 
-    /** The version without its bytes, which {@code history} will be asked for. Nothing of the payload is kept. */
+    /**
+     * Decodes only the metadata and does not retain the payload. {@code history} loads the value on
+     * demand.
+     */
     static Head decodeNumbers(Key key, byte[] payload, int start, int end, History history) {
         if (!isNumbersOnly(payload, start)) {
             return decodeWhole(key, payload, start, end).slim(history);

@@ -49,7 +49,9 @@ final class History {
         }
     }
 
-    /** The same version with its bytes. */
+    /**
+     * Returns the same version with its value loaded.
+     */
     Head fill(Head slim) {
         return decode(slim.key(), stored(slim));
     }

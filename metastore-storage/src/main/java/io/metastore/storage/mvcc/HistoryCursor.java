@@ -3,7 +3,9 @@ package io.metastore.storage.mvcc;
 import io.metastore.storage.engine.Cursor;
 import java.util.Arrays;
 
-/** A walk over {@link History} in revision order. Belongs to one thread. */
+/**
+ * A cursor over {@link History} in revision order. Not thread-safe.
+ */
 final class HistoryCursor implements AutoCloseable {
     private final Cursor cursor;
     private final byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
@@ -43,7 +45,9 @@ final class HistoryCursor implements AutoCloseable {
         return RecordHeader.decode(header, length);
     }
 
-    /** Whether the record is of this key; reads no more of it than that takes. */
+    /**
+     * Whether the record belongs to this key. Reads only the prefix needed to decide.
+     */
     boolean isOf(Key key) {
         int enough = RecordHeader.MAX_HEADER_BYTES + 1 + Varints.MAX_BYTES + key.length();
         if (start.length < enough) {
@@ -56,7 +60,9 @@ final class HistoryCursor implements AutoCloseable {
                 storedBytes - RecordHeader.decode(start, storedBytes).keyValueBytes());
     }
 
-    /** Length of the record that {@link #isOf} has looked at last. */
+    /**
+     * The length of the record last examined by {@link #isOf}.
+     */
     int storedBytes() {
         return storedBytes;
     }

@@ -2,7 +2,10 @@ package io.metastore.storage.mvcc;
 
 import java.util.Locale;
 
-/** A record that a reader needs was erased: the compact mark has passed the reader. Never leaves the package. */
+/**
+ * A record that a reader needs was erased: the compact revision has passed the reader's revision.
+ * Never leaves the package.
+ */
 final class HistoryGoneException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -10,8 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Fills an empty engine with changes that have their revisions already. Nothing is visible to a store before {@link #finish},
- * which is to be followed by the opening of one. Belongs to one thread.
+ * Imports changes with preassigned revisions into an empty engine. They are visible only to a store
+ * opened after {@link #finish}. Not thread-safe.
  */
 public final class HistoryImport {
     private static final int BATCH_BYTES = 4 << 20;
@@ -28,11 +28,15 @@ public final class HistoryImport {
     private long lastSub = -1;
     private long bytesInUse;
 
-    /** Hears when a key changes from one lease to another; 0 is none. What it writes goes into the batch. */
+    /**
+     * Notified when a key's lease changes; 0 means no lease. The listener writes to the same batch.
+     */
     public interface LeaseListener {
         void moved(EngineBatch batch, Key key, long fromLease, long toLease);
 
-        /** What was put into the batch is written. */
+        /**
+         * Called after the batch is written.
+         */
         void written();
     }
 
@@ -47,9 +51,8 @@ public final class HistoryImport {
 
     /**
      * Adds the next change.
-     *
-     * @param keyValue marshaled {@code mvccpb.KeyValue}, of a tombstone the key alone
-     * @throws IllegalArgumentException if it is none, or not the next
+     * @param keyValue the marshaled {@code mvccpb.KeyValue}; only the key for a tombstone
+     * @throws IllegalArgumentException if it is malformed or out of order
      */
     public void add(long main, long sub, boolean tombstone, byte[] keyValue) {
         if (main < lastMain || (main == lastMain && sub <= lastSub) || main < 1 || sub < 0) {
@@ -86,7 +89,9 @@ public final class HistoryImport {
         }
     }
 
-    /** Writes what is left, the compact marks, and all that a store keeps beside its records. */
+    /**
+     * Writes the remaining records, the compaction marks and the store's metadata.
+     */
     public void finish(CompactionMarks marks) {
         write();
         if (marks.scheduled() >= 0) {
@@ -149,7 +154,7 @@ public final class HistoryImport {
             parsed = KeyValue.parseFrom(keyValue);
         } catch (InvalidProtocolBufferException damaged) {
             throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "the record at revision %d is none", main), damaged);
+                    String.format(Locale.ROOT, "the record at revision %d is malformed", main), damaged);
         }
         boolean isPlausible = tombstone
                 ? parsed.getVersion() == 0
@@ -157,7 +162,7 @@ public final class HistoryImport {
         if (parsed.getKey().isEmpty() || !isPlausible) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
-                    "the record at revision %d says that it is of revision %d, version %d",
+                    "the record at revision %d claims revision %d, version %d",
                     main,
                     parsed.getModRevision(),
                     parsed.getVersion()));

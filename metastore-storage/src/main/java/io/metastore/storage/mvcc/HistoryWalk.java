@@ -8,17 +8,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A walk over all stored changes in revision order, with keys and values as etcd stores them. It may be paused, and pauses now
- * and then by itself, so that nobody waits for it. Belongs to one thread at a time.
- *
- * <p>It asks the engine for as little as there is: records say themselves which revision they have, and go into one array. None
- * leaves an object behind, as there may be millions.
+ * Iterates over all stored changes in revision order, in etcd's key and value format. It releases
+ * its cursor periodically and on request, so that it does not block others. Not thread-safe.
+ * <p>There may be millions of records, so it minimizes engine calls and allocates nothing per
+ * record: each is read into a reused array, and its revision comes from its header.
  */
 public final class HistoryWalk implements AutoCloseable {
     /** Length of the longest {@link #revisionKey}. */
     public static final int LONGEST_KEY_BYTES = 2 * Long.BYTES + 2;
 
-    /** Records between two pauses: some ten milliseconds. */
+    /**
+     * Records between pauses, which take tens of milliseconds to read.
+     */
     private static final int RECORDS_AT_ONCE = 1 << 14;
 
     private final EngineReader engine;
@@ -27,7 +28,7 @@ public final class HistoryWalk implements AutoCloseable {
     private @Nullable Cursor cursor;
     private int sincePause;
 
-    // Of the record at which it is.
+    // The current record.
     private boolean begun;
     private long main;
     private long sub;
@@ -41,7 +42,10 @@ public final class HistoryWalk implements AutoCloseable {
         this.engine = engine;
     }
 
-    /** Bytes of all records that there are: of each its KeyValue, its revision, and 16 more that a database needs for an entry. */
+    /**
+     * The total size of all records: for each, its KeyValue, its revision key and 16 bytes of bbolt
+     * overhead.
+     */
     public static long recordBytes(EngineReader engine) {
         return Meta.SIZE.read(engine, 0, 0)[0];
     }
@@ -72,7 +76,10 @@ public final class HistoryWalk implements AutoCloseable {
         return true;
     }
 
-    /** Main (8), '_', sub (8), and 't' for a tombstone (etcd: mvcc/revision.go). Good until the next record. */
+    /**
+     * Main (8), '_', sub (8), and 't' for a tombstone (etcd: mvcc/revision.go). Valid until the
+     * next record.
+     */
     public byte[] revisionKey() {
         byte[] key = tombstone ? keyOfTombstone : keyOfLive;
         ByteBuffer revision = ByteBuffer.wrap(key);
@@ -96,7 +103,9 @@ public final class HistoryWalk implements AutoCloseable {
         return keyValueLength;
     }
 
-    /** Lets go the engine; the walk goes on behind the record at which it is. */
+    /**
+     * Releases the engine cursor. Iteration resumes after the current record.
+     */
     public void pause() {
         if (cursor != null) {
             cursor.close();

@@ -8,7 +8,7 @@ import java.util.Locale;
 /** A user's key: immutable bytes in unsigned order. */
 public final class Key implements Comparable<Key> {
     private final byte[] bytes;
-    // Computed when first asked for; 0 until then.
+    // Computed lazily; 0 until then.
     private int hash;
 
     private Key(byte[] bytes) {
@@ -19,7 +19,9 @@ public final class Key implements Comparable<Key> {
         return new Key(bytes.toByteArray());
     }
 
-    /** Takes the array: it must not change afterwards. */
+    /**
+     * Wraps the array, which must not change afterwards.
+     */
     public static Key of(byte[] bytes) {
         return new Key(bytes);
     }
@@ -28,7 +30,9 @@ public final class Key implements Comparable<Key> {
         return new Key(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The bytes themselves, shared: not to be changed. */
+    /**
+     * The backing array, which must not be modified.
+     */
     public byte[] bytes() {
         return bytes;
     }
@@ -37,12 +41,16 @@ public final class Key implements Comparable<Key> {
         return bytes.length;
     }
 
-    /** The least key above this one. */
+    /**
+     * The smallest key greater than this one.
+     */
     public Key successor() {
         return new Key(Arrays.copyOf(bytes, bytes.length + 1));
     }
 
-    /** Whether this is the key right above {@code that}, without making it. */
+    /**
+     * Whether this is the successor of {@code that}. Does not allocate.
+     */
     boolean isSuccessorOf(Key that) {
         int length = that.bytes.length;
         return bytes.length == length + 1

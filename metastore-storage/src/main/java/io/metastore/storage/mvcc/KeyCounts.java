@@ -19,24 +19,25 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exact numbers of live keys in ranges, without a scan of them: the key space is cut into blocks of some hundred keys whose
- * counts are kept, so that only the two blocks at the edges are looked through.
- *
- * <p>In memory the counts change with each publication, in one step with the published revision. On disk a block's count is
- * stored with the revision it is of, now and then, and all are at a stop; after a crash the changes since are added from
- * history. So compaction must not erase history that the stored counts still need: before it erases, it stores them all.
- *
- * <p>Blocks are split as they grow, but merged only by a compaction. A split walks over the deleted keys of its block too, so where
- * keys come and go, as under leases, merging at once would have the apply thread walk over all that ever went, again and again.
- *
- * <p>Changed by who holds the store's write lock; read by any thread.
+ * Counts the live keys of a range exactly without scanning it. The keyspace is divided into counted
+ * blocks of a few hundred keys, so only the two edge blocks are scanned.
+ * <p>In-memory counts change atomically with the published revision. Each count is persisted with
+ * its revision periodically and at shutdown, and crash recovery replays later changes from history.
+ * Compaction therefore persists all counts before it erases history.
+ * <p>Blocks split as they grow, but merge only during compaction. A split also scans the block's
+ * tombstones, so with high key churn, as under leases, eager merging would make the apply thread
+ * rescan all past deletions repeatedly.
+ * <p>Updates require the store's write lock. Any thread may read.
  */
 final class KeyCounts {
     private static final int MAX_BLOCK = 256;
     private static final int FULL_BLOCK = 128;
     private static final int SMALL_BLOCK = 32;
     private static final int RECENT = 1 << 15;
-    /** Records after which stored counts are brought up to date, and blocks stored by one commit on the way. */
+    /**
+     * The number of records between rounds of persisting counts, and the blocks persisted per
+     * commit during a round.
+     */
     private static final int ROUND_RECORDS = 1 << 15;
 
     private static final int ROUND_STEP = 32;
@@ -59,7 +60,9 @@ final class KeyCounts {
     private final Set<Block> oversized = new LinkedHashSet<>();
     private final Set<Block> undersized = new LinkedHashSet<>();
     private final Deque<Block> round = new ArrayDeque<>();
-    /** So many of the first of {@link #undersized} were there when the compaction began. */
+    /**
+     * The number of leading {@link #undersized} blocks that were present when the compaction began.
+     */
     private int mergeable;
 
     private long roundRevision;
@@ -155,10 +158,10 @@ final class KeyCounts {
     }
 
     /**
-     * The blocks that the range touches, with their counts as of one revision. They are copied some hundred at a time, so that
-     * publications wait for no more than that; what is published between the parts is taken back.
-     *
-     * @param revision the published one
+     * Copies the blocks that overlap the range, with their counts at one revision. It copies a few
+     * hundred at a time to limit how long publication is blocked, and undoes changes published in
+     * between.
+     * @param revision supplies the published revision
      */
     BlockCopy copy(KeyRange range, LongSupplier revision) {
         for (int attempt = 1; attempt < COPY_ATTEMPTS; attempt++) {
@@ -179,7 +182,10 @@ final class KeyCounts {
         }
     }
 
-    /** False if what was published meanwhile cannot be taken back: too much, or it has merged blocks where a part ended. */
+    /**
+     * Returns false if concurrent changes cannot be undone: there were too many, or blocks merged
+     * at a chunk boundary.
+     */
     private boolean copyParts(KeyRange range, BlockCopy copy) {
         for (Key next = range.start(); next != null && !copy.isBehind(next); ) {
             long stamp = lock.readLock();
@@ -223,7 +229,9 @@ final class KeyCounts {
         }
     }
 
-    /** Takes over the births and deaths of a batch and runs {@code publication} in one step with it. */
+    /**
+     * Applies a batch's key creations and deletions atomically with {@code publication}.
+     */
     void publish(List<LiveDelta> deltas, int records, Runnable publication) {
         recordsSinceRound += records;
         if (deltas.isEmpty()) {
@@ -255,16 +263,18 @@ final class KeyCounts {
         oversized.clear();
     }
 
-    /** A compaction begins: the blocks that have become small by now may be merged, each once. */
+    /**
+     * Called when a compaction starts. Each currently undersized block may then be merged once.
+     */
     void beginMerging() {
         mergeable = undersized.size();
     }
 
     /**
-     * Merges some of them into their neighbours. That is stored with the next write.
-     *
-     * @param most blocks to look at
-     * @param compacted a block that has changed after this revision keeps tombstones or is in use, and waits for a later one
+     * Merges some undersized blocks into their neighbours. The next write persists the result.
+     * @param most the maximum number of blocks to examine
+     * @param compacted a block changed after this revision has tombstones or is in use, and waits
+     * for a later compaction
      */
     void mergeSome(int most, long compacted) {
         long stamp = lock.writeLock();
@@ -283,7 +293,10 @@ final class KeyCounts {
         }
     }
 
-    /** Puts what must be stored with the next write, as of {@code published}, the revision before it. */
+    /**
+     * Adds the counts that are due to the batch, as of {@code published}, the revision before the
+     * batch.
+     */
     void store(EngineBatch batch, long published) {
         if (storingStopped) {
             removed.clear();
@@ -306,21 +319,21 @@ final class KeyCounts {
     }
 
     /**
-     * Counts that were put into a batch did not get into the engine with it, or the engine holds other content by now. What is
-     * stored there stays as it is from now on, and the next start counts from that.
+     * Stops persisting counts, because a batch with counts failed or the engine's content was
+     * replaced. The next start recovers from the counts already stored.
      */
     void stopStoring() {
         storingStopped = true;
     }
 
     /**
-     * As {@link #store}, everything: no history up to {@code published} is needed for counting afterwards.
-     *
-     * @throws EngineException if that cannot be, as some were lost
+     * Like {@link #store} for all counts, so that counting no longer needs history up to {@code
+     * published}.
+     * @throws EngineException if some counts were lost
      */
     void storeAll(EngineBatch batch, long published) {
         if (storingStopped) {
-            throw new EngineException("counts of keys were lost, and history is needed to make them anew");
+            throw new EngineException("key counts were lost, and history is needed to rebuild them");
         }
         storeReshaped(batch);
         round.forEach(block -> store(batch, block));
@@ -415,8 +428,8 @@ final class KeyCounts {
     }
 
     /**
-     * What is to be cut off the block: runs of keys behind its first {@link #FULL_BLOCK}. The last run is not walked
-     * through, as the others tell its length: it is half of a block that has grown key by key.
+     * The blocks to split off after the first {@link #FULL_BLOCK} keys. The last one's count
+     * follows from the others, which saves scanning half of a block that grew key by key.
      */
     private List<Block> pieces(Block block) {
         List<Block> pieces = new ArrayList<>();

@@ -44,7 +44,9 @@ public record KeyRange(Key start, @Nullable Key end) {
         return start.compareTo(key) <= 0 && (end == null || key.compareTo(end) < 0);
     }
 
-    /** Whether no key but {@code start} can be in it. */
+    /**
+     * Whether the range can contain only {@code start}.
+     */
     public boolean isSingleKey() {
         return end != null && end.isSuccessorOf(start);
     }

@@ -2,9 +2,14 @@ package io.metastore.storage.mvcc;
 
 import org.jspecify.annotations.Nullable;
 
-/** Looks through history for a change of one key, some records at a time. Belongs to one thread. */
+/**
+ * Scans history incrementally for a change of one key. Not thread-safe.
+ */
 final class KeySearch {
-    /** The engine reads the whole of each record that is walked over: so many bytes take as long as one more small record. */
+    /**
+     * The engine reads each scanned record in full. This many bytes cost as much as one more small
+     * record.
+     */
     private static final int BYTES_PER_RECORD = 1 << 10;
 
     private final History history;
@@ -18,7 +23,10 @@ final class KeySearch {
         this.nextMain = fromRevision;
     }
 
-    /** The first change of the key among so many more records, fewer if they are large; null if there is none. */
+    /**
+     * Scans up to this many more records, fewer if they are large. Returns the key's first change,
+     * or null.
+     */
     @Nullable
     RecordHeader next(int records) {
         long left = records;

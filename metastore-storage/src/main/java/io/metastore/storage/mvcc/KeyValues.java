@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import java.util.Arrays;
 
 /**
- * The canonical bytes of {@code mvccpb.KeyValue}: fields ascending, defaults omitted. By hand, because each put writes one
- * and everything else, from reads to hashes, passes these bytes on.
+ * The canonical bytes of {@code mvccpb.KeyValue}: fields ascending, defaults omitted. Encoded by
+ * hand, because each put writes one and everything else, from reads to hashes, passes these bytes
+ * on.
  */
 final class KeyValues {
     static final byte KEY = (1 << 3) | 2;
@@ -49,7 +50,9 @@ final class KeyValues {
         return target;
     }
 
-    /** Of marshaled bytes that begin at {@code offset}. */
+    /**
+     * Extracts the key from the marshaled KeyValue at {@code offset}.
+     */
     static Key key(byte[] keyValue, int offset) {
         if (offset == keyValue.length || keyValue[offset] != KEY) {
             return Key.of(new byte[0]);
@@ -59,7 +62,9 @@ final class KeyValues {
         return Key.of(Arrays.copyOfRange(keyValue, at, at + length));
     }
 
-    /** Whether marshaled bytes that begin at {@code offset} are of this key, which is all of them that is looked at. */
+    /**
+     * Whether the marshaled KeyValue at {@code offset} has this key. Reads no other field.
+     */
     static boolean isOf(Key key, byte[] keyValue, int offset) {
         int length = key.length();
         if (keyValue[offset] != KEY || Varints.get(keyValue, offset + 1) != length) {
@@ -69,7 +74,9 @@ final class KeyValues {
         return Arrays.equals(keyValue, at, at + length, key.bytes(), 0, length);
     }
 
-    /** Of marshaled bytes; 0 if it has none, as a tombstone. */
+    /**
+     * Extracts the create revision; 0 if absent, as in a tombstone.
+     */
     static long createRevision(byte[] keyValue) {
         int at = 0;
         if (keyValue.length > 0 && keyValue[0] == KEY) {

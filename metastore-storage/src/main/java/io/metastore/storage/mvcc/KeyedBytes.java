@@ -8,42 +8,46 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes by key, bounded. Belongs to one thread, or to who holds a lock.
- *
- * <p>What is replaced and evicted all the time is what a generational collector is worst at: each new object outlives its
- * generation, and each overwritten reference has to be looked for. So there are no objects here: records lie in chunks of
- * bytes, and an open-addressed table finds them. When the chunks are full, the one that was filled longest ago is emptied of
- * the records that were not asked for since it was looked at before; who wants to keep those elsewhere is told.
- *
- * <p>A record is named by its position, which holds until the next {@link #add} or {@link #remove}.
+ * A bounded map from keys to bytes. Not thread-safe.
+ * <p>Constant replacement and eviction is the worst case for a generational GC: each entry is
+ * promoted, and each overwritten reference must be scanned. Records are therefore packed into byte
+ * chunks and indexed by an open-addressed table. When all chunks are full, the oldest is swept:
+ * records not accessed since its last sweep are evicted and offered to a listener.
+ * <p>A record is identified by its position, which is valid until the next {@link #add} or {@link
+ * #remove}.
  */
 final class KeyedBytes {
     static final int NONE = -1;
-    /** Longer keys are not taken. */
+    /**
+     * Longer keys are not cached.
+     */
     static final int MAX_KEY_BYTES = 512;
 
     private static final VarHandle SHORTS = view(short[].class);
     private static final VarHandle INTS = view(int[].class);
     private static final VarHandle LONGS = view(long[].class);
-    // Drawn, so that nobody can choose keys that fall together.
+    // Random, so that clients cannot craft hash collisions.
     private static final long SECRET = new SecureRandom().nextLong() | 1;
 
     private static final int MIN_CHUNKS = 8;
     private static final int MIN_CHUNK_BYTES = 2 << 10;
     private static final int MAX_CHUNK_BYTES = 1 << 20;
-    /** So that all positions are numbers of an int. */
+    /**
+     * Keeps every position within an int.
+     */
     private static final int MAX_CHUNKS = 4096;
 
     private static final int MAX_PARTS = 64;
-    /** Room for chunks that take records of some length. */
+    /**
+     * The minimum shard size, so that its chunks fit records of a useful length.
+     */
     private static final int MIN_PART_BYTES = 256 << 10;
 
     private static final int MIN_TABLE = 1 << 6;
     private static final long FREE = -1;
 
-    // A record: these, the key, the payload; padded to whole longs. Who looks for a record reads its key, and mostly
-    // the
-    // start of the payload, which is in the same lines of the processor's cache then.
+    // Record layout: these fields, the key and the payload, padded to a multiple of 8 bytes. A
+    // lookup reads the key and usually the start of the payload, which thus share CPU cache lines.
     private static final int HASH = 0;
     private static final int PAYLOAD_LENGTH = 4;
     private static final int KEY_LENGTH = 8;
@@ -52,17 +56,23 @@ final class KeyedBytes {
     static final int HEADER_BYTES = 12;
 
     private static final byte GONE = 0;
-    /** Kept elsewhere too, as it is. */
+    /**
+     * An identical copy is stored elsewhere.
+     */
     private static final byte CLEAN = 1;
 
     private static final byte DIRTY = 2;
 
-    /** Is told what is pushed out and kept nowhere else. */
+    /**
+     * Receives evicted records that have no copy elsewhere.
+     */
     interface EvictionListener {
         /** The whole record, {@code size} bytes in {@code chunk} from {@code at} on, which are overwritten afterwards. */
         void evicted(int hash, byte[] chunk, int at, int size);
 
-        /** After some of these. */
+        /**
+         * Called after a run of evictions.
+         */
         void settle();
 
         EvictionListener NONE = new EvictionListener() {
@@ -76,19 +86,24 @@ final class KeyedBytes {
 
     private final EvictionListener evictions;
     private final int chunkBytes;
-    /** Of a position, for the place in its chunk; the others name the chunk. A chunk's length is a power of two. */
+    /**
+     * The bits of a position that hold the offset in the chunk; the rest select the chunk. Chunk
+     * lengths are powers of two.
+     */
     private final int placeBits;
 
     private final byte[] @Nullable [] chunks;
     private final int[] ends;
-    // A hash in the high half, in the low half the position of the record, counted through all chunks in longs: most of
-    // what is
-    // not here is seen not to be without a look at any record. The length is a power of two.
+    // Each slot has the hash in its high half and the record's position, in 8-byte units across all
+    // chunks, in its low half. Most misses thus touch no record. The length is a power of two.
     private long[] table = emptyTable(MIN_TABLE);
     private int records;
     private int current;
 
-    /** Takes up to {@code maxBytes}, and 16 to 32 bytes a record beside them; nothing if that is less than 16 KiB. */
+    /**
+     * Uses up to {@code maxBytes}, plus 16 to 32 bytes per record. Stores nothing if the limit is
+     * below 16 KiB.
+     */
     KeyedBytes(long maxBytes, EvictionListener evictions) {
         this.evictions = evictions;
         chunkBytes = (int) Math.min(Long.highestOneBit(maxBytes / MIN_CHUNKS), MAX_CHUNK_BYTES);
@@ -97,18 +112,25 @@ final class KeyedBytes {
         ends = new int[chunks.length];
     }
 
-    /** How many of them should share {@code maxBytes}: a power of two, each large enough to take something if the sum is. */
+    /**
+     * The number of shards for {@code maxBytes}: a power of two that leaves each shard usable if
+     * the total is.
+     */
     static int parts(long maxBytes) {
         return (int) Math.min(MAX_PARTS, Math.max(1, Long.highestOneBit(maxBytes / MIN_PART_BYTES)));
     }
 
-    /** In which of so many parts a key belongs. */
+    /**
+     * The shard of a hash.
+     */
     static int part(int hash, int count) {
-        // The highest bits: the others say where it is in the part's table.
+        // Use the highest bits, because the others index the shard's table.
         return (hash >>> (Integer.numberOfLeadingZeros(count) + 1)) & (count - 1);
     }
 
-    /** To be handed to {@link #find} and {@link #add} with the key. */
+    /**
+     * The hash to pass to {@link #find} and {@link #add}.
+     */
     static int hash(byte[] key) {
         long hash = key.length * SECRET;
         int at = 0;
@@ -140,7 +162,10 @@ final class KeyedBytes {
         return keyLength <= MAX_KEY_BYTES && sizeOf(keyLength, payloadLength) <= chunkBytes / 2 && chunks.length > 0;
     }
 
-    /** Makes a record of a key that has none, kept nowhere else, for the caller to fill; returns its position. */
+    /**
+     * Allocates a dirty record for an absent key and returns its position. The caller fills in the
+     * payload.
+     */
     int add(byte[] key, int hash, int payloadLength) {
         int size = sizeOf(key.length, payloadLength);
         while (chunkBytes - ends[current] < size) {
@@ -176,15 +201,19 @@ final class KeyedBytes {
         records--;
     }
 
-    /** Whether the record, as it is now, is kept elsewhere too. */
+    /**
+     * Sets whether an identical copy is stored elsewhere.
+     */
     void setClean(int position, boolean clean) {
         chunk(position)[offset(position) + STATE] = clean ? CLEAN : DIRTY;
     }
 
-    /** Array in which the payload lies from {@link #payloadAt} on, {@link #payloadLength} bytes. */
+    /**
+     * The array that holds the payload: {@link #payloadLength} bytes at {@link #payloadAt}.
+     */
     byte[] chunk(int position) {
         byte[] chunk = chunks[position >>> placeBits];
-        assert chunk != null : "a record in a chunk that is not there";
+        assert chunk != null : "record in an unallocated chunk";
         return chunk;
     }
 
@@ -196,7 +225,9 @@ final class KeyedBytes {
         return intAt(chunk(position), offset(position) + PAYLOAD_LENGTH);
     }
 
-    /** Notes that the record was asked for: it stays when its chunk is next emptied. */
+    /**
+     * Marks the record as accessed, so that it survives the next sweep of its chunk.
+     */
     void touch(int position) {
         setTouched(position, true);
     }
@@ -213,14 +244,18 @@ final class KeyedBytes {
         return records;
     }
 
-    /** Whether another record of such lengths would push others out. */
+    /**
+     * Whether adding a record of this size would evict others.
+     */
     boolean isFullFor(int keyLength, int payloadLength) {
         return chunks.length == 0
                 || (chunkBytes - ends[current] < sizeOf(keyLength, payloadLength)
                         && chunks[(current + 1) % chunks.length] != null);
     }
 
-    /** Whether all chunks are in use: what is added from now on pushes something out. */
+    /**
+     * Whether all chunks are in use, so that further additions cause evictions.
+     */
     boolean isFull() {
         return chunks.length == 0 || chunks[chunks.length - 1] != null;
     }
@@ -233,7 +268,9 @@ final class KeyedBytes {
         current = 0;
     }
 
-    /** Goes on to the chunk that was filled longest ago, and keeps at most half of it: what was asked for. */
+    /**
+     * Sweeps the oldest chunk and keeps its accessed records, up to half the chunk.
+     */
     private void nextChunk() {
         current = (current + 1) % chunks.length;
         byte[] chunk = chunks[current];
@@ -275,7 +312,9 @@ final class KeyedBytes {
         return slot;
     }
 
-    /** Moves up those behind the slot that would no longer be found across a gap. */
+    /**
+     * Frees a slot and shifts back the entries whose probe sequence the gap would break.
+     */
     private void free(int slot) {
         int mask = table.length - 1;
         int gap = slot;
@@ -316,12 +355,16 @@ final class KeyedBytes {
         return (bits * SECRET) ^ Math.multiplyHigh(bits, SECRET);
     }
 
-    /** Bytes of the record that begins there. */
+    /**
+     * The size of the record at this offset.
+     */
     static int sizeAt(byte[] chunk, int at) {
         return sizeOf(shortAt(chunk, at + KEY_LENGTH), intAt(chunk, at + PAYLOAD_LENGTH));
     }
 
-    /** Where the payload of the record lies that begins there. */
+    /**
+     * The payload offset of the record at this offset.
+     */
     static int payloadAt(byte[] chunk, int at) {
         return at + HEADER_BYTES + shortAt(chunk, at + KEY_LENGTH);
     }
@@ -330,7 +373,9 @@ final class KeyedBytes {
         return intAt(chunk, at + PAYLOAD_LENGTH);
     }
 
-    /** Whether the record that begins there, all of it in the array, is one of that key. */
+    /**
+     * Whether the record at this offset, which must be entirely in the array, has this key.
+     */
     static boolean isOf(byte[] key, byte[] chunk, int at) {
         int keyAt = at + HEADER_BYTES;
         return shortAt(chunk, at + KEY_LENGTH) == key.length

@@ -11,11 +11,11 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * The hash etcd's members compare: CRC-32C over {@code "key"} and then each record up to a revision, of those at or below
- * the compact revision only the ones that a compaction to that revision keeps.
- *
- * <p>It may take long, so it ends early when the content is to be replaced: who does that waits for all who read. The hash is
- * of nothing then, and must be dropped.
+ * The hash that etcd members compare: CRC-32C over {@code "key"} and each record up to a revision.
+ * At or below the compact revision it includes only the records that a compaction to that revision
+ * keeps.
+ * <p>Hashing is slow and a snapshot restore waits for all readers, so it stops early if a restore
+ * is pending. The result must then be discarded.
  */
 final class KvHasher {
     private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);

@@ -1,4 +1,6 @@
 package io.metastore.storage.mvcc;
 
-/** A key that came to life (+1) or died (-1) at a revision. */
+/**
+ * The creation (+1) or deletion (-1) of a key at a revision.
+ */
 record LiveDelta(Key key, long revision, int sign) {}

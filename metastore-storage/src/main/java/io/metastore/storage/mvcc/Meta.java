@@ -6,15 +6,26 @@ import io.metastore.storage.engine.EngineReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The numbers that the key space keeps in the {@code meta} family, each a list of longs. */
+/**
+ * The MVCC entries of the {@code meta} column family, each a list of longs.
+ */
 enum Meta {
-    /** The compact mark. */
+    /**
+     * The compact revision.
+     */
     SCHEDULED_COMPACTION("mvcc.scheduled"),
-    /** Up to where erasing is complete. */
+    /**
+     * The revision up to which erasing is complete.
+     */
     FINISHED_COMPACTION("mvcc.finished"),
-    /** Main and sub of the next record that erasing looks at, while it is under way, and the revision it is for. */
+    /**
+     * The progress of a running compaction: main and sub of its next record, and its target
+     * revision.
+     */
     ERASING("mvcc.erasing"),
-    /** Bytes in use, bytes allocated, and a sign that the account is exact. */
+    /**
+     * Bytes in use, bytes allocated, and a flag that the sizes are exact.
+     */
     SIZE("mvcc.size"),
     /** The revision up to which the stored counts need no correction. */
     COUNTED("mvcc.counted");
@@ -26,7 +37,9 @@ enum Meta {
         key = name.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** The stored numbers, or as many of {@code absent}. */
+    /**
+     * Returns the stored values, with {@code absent} as the defaults.
+     */
     long[] read(EngineReader engine, long... absent) {
         byte[] stored = engine.get(Bucket.META, key);
         if (stored == null) {

@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * What the key space may use, and the pace of compaction.
- *
- * @param cacheBytes heap for the newest versions of recently used keys; the caches for range reads may use as much again
- * @param spillBytes disk for those that the cache has no room for
- * @param maxReadBytes heap for the keys and values that one read may hold, or the answer to one write
- * @param compactionBatch records that compaction erases before it pauses
- * @param compactionPause how long it pauses
- * @param hashedRecords a compaction of more records leaves out its hash
- * @param maxWholeBytes a longer KeyValue is stored once, in history, and each read of it looks twice
+ * Resource limits and compaction pacing of the MVCC store.
+ * @param cacheBytes heap for the newest versions of recently used keys; the caches for range reads
+ * may use as much again
+ * @param spillBytes disk space for records evicted from that cache
+ * @param maxReadBytes heap for the keys and values of one read, or of one write's response
+ * @param compactionBatch records that compaction erases between pauses
+ * @param compactionPause the length of a pause
+ * @param hashedRecords a compaction of more records skips its hash
+ * @param maxWholeBytes a larger KeyValue is stored only in history, so reading it takes two lookups
  */
 public record MvccConfig(
         long cacheBytes,
@@ -23,7 +23,10 @@ public record MvccConfig(
         long hashedRecords,
         int maxWholeBytes) {
 
-    /** From here on the engine keeps values in files of their own, so that a range reads each by itself anyway. */
+    /**
+     * From this size the engine stores values in blob files, so a range reads each separately
+     * anyway.
+     */
     static final int MAX_WHOLE_BYTES = 4 << 10;
 
     private static final long MAX_CACHE_BYTES = 192L << 20;
@@ -42,7 +45,8 @@ public record MvccConfig(
                 || maxWholeBytes < 0) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
-                    "cache %d bytes, file beside it %d bytes, reads %d bytes, compaction batch %d, pause %s, hashed records %d, whole up to %d bytes",
+                    "cache %d bytes, spill file %d bytes, reads %d bytes, compaction batch %d, "
+                            + "pause %s, hashed records %d, whole up to %d bytes",
                     cacheBytes,
                     spillBytes,
                     maxReadBytes,
@@ -53,7 +57,9 @@ public record MvccConfig(
         }
     }
 
-    /** For a process whose heap can grow to so many bytes. */
+    /**
+     * The defaults for a given maximum heap size.
+     */
     public static MvccConfig forHeap(long maxBytes) {
         return new MvccConfig(
                 Math.min(maxBytes / 8, MAX_CACHE_BYTES),
@@ -65,7 +71,9 @@ public record MvccConfig(
                 MAX_WHOLE_BYTES);
     }
 
-    /** What answers may hold, wherever they are made or wait, of a heap that can grow to so many bytes. */
+    /**
+     * The memory limit for responses, whether being built or queued, for a given maximum heap size.
+     */
     public static long answerBytes(long maxBytes) {
         return maxBytes / 4;
     }

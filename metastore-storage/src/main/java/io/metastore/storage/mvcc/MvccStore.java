@@ -17,22 +17,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revisioned key space. Written by the apply thread through {@link #writer}; read by any thread.
- *
- * <p>Publication: a batch is in the engine before its revision is published, and readers take the published revision
- * before they look at anything else. So what they find is never older than their revision, and what is newer leads back:
- * every record names the one it supersedes. Reads need neither locks nor engine snapshots for that. Only erasing could
- * take a record away under a reader; it stays behind the compact mark, which moves first, so a reader that finds the mark
- * at or below its revision when it is done has missed nothing.
- *
- * <p>The write lock is taken for each engine write: by the apply thread once a batch, by {@link Compactor} once a slice, so
- * that neither overwrites what the other has just decided.
+ * The multi-version key-value store. The apply thread writes through {@link #writer}; any thread
+ * may read.
+ * <p>Reads need neither locks nor engine snapshots. A batch is written to the engine before its
+ * revision is published, and a reader takes the published revision first. The records that it finds
+ * are therefore never stale, and a newer one links to the record that it supersedes. Only
+ * compaction removes records, and it advances the compact revision first. A read is valid if, at
+ * its end, the compact revision is still at or below its revision.
+ * <p>Each engine write takes the write lock, so that the apply thread (once per batch) and the
+ * {@link Compactor} (once per slice) do not overwrite each other's updates.
  */
 public final class MvccStore implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MvccStore.class);
     /**
-     * Bounds the changes that are read from history at a time, and the values that they replaced, which watchers may want
-     * too; but the last revision is always whole.
+     * Bounds one read of changes from history, including the previous values that watchers may
+     * request. The last revision is never split.
      */
     private static final int MAX_CHANGES_BYTES = 8 << 20;
 
@@ -51,12 +50,15 @@ public final class MvccStore implements AutoCloseable {
     // Replaced by restore, on the apply thread.
     private volatile KeyCounts counts;
     private volatile ReadCaches readCaches;
-    // How often the content was replaced. Guarded by writeLock.
+    // The number of snapshot restores. Guarded by writeLock.
     private long generation;
     // Written by the apply thread once the engine holds the batch; read by all.
     private volatile long currentRevision;
     private volatile long compactedRevision;
-    /** One more when the content begins to be replaced, and when it has been: what is read meanwhile is of neither. */
+    /**
+     * Seqlock for snapshot restore: odd while a restore runs. Readers retry if it changed during
+     * their read.
+     */
     private volatile int contents;
 
     private final WriteTxn writer;
@@ -75,7 +77,9 @@ public final class MvccStore implements AutoCloseable {
         this.writer = new WriteTxn(this);
     }
 
-    /** Finds the state that the engine holds; starts no thread. The engine stays the caller's to close. */
+    /**
+     * Loads the store from the engine without starting a thread. The caller still owns the engine.
+     */
     public static MvccStore open(KvEngine engine, MvccConfig config) {
         return new MvccStore(engine, config);
     }
@@ -100,8 +104,7 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * Answers a query from the published state.
-     *
+     * Evaluates a query against the published state.
      * @throws EtcdException COMPACTED or FUTURE_REVISION
      */
     public RangeResult range(RangeQuery query) {
@@ -112,7 +115,10 @@ public final class MvccStore implements AutoCloseable {
         return readAt(query.revision(), view -> view.range(query));
     }
 
-    /** As {@link #range} if that is not likely to wait for a disk, else null: for threads that must not. */
+    /**
+     * Like {@link #range} for threads that must not block. Returns null if the read is likely to
+     * need disk I/O.
+     */
     public @Nullable RangeResult rangeIfHot(RangeQuery query) {
         int content = contents;
         long current = currentRevision;
@@ -131,17 +137,20 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * One part of a long answer. The query must be key ordered and unfiltered, its revision pinned (above 0). A sort target
-     * without an order sorts within the part, as in etcd, where a sorted part may repeat and leave out what is in others.
-     *
-     * @param from first key of the part: the query's start, then {@link RangePage#next}
-     * @param maxKeys the part may be shorter: it ends with the entry that reaches half of what a read may hold
+     * Reads one chunk of a large range. The query must be key-ordered, unfiltered and at a pinned
+     * revision (above 0). As in etcd, a sort target without an order sorts within the chunk, so
+     * chunks may repeat or omit keys.
+     * @param from the chunk's first key: the query's start, then {@link RangePage#next}
+     * @param maxKeys the key limit; the chunk also ends with the entry that reaches half the read
+     * memory limit
      */
     public RangePage page(RangeQuery query, Key from, int maxKeys) {
         return page(query, from, maxKeys, config.maxReadBytes() / 2);
     }
 
-    /** @param maxBytes the part ends with the entry that reaches it */
+    /**
+     * @param maxBytes the chunk ends with the entry that reaches this size
+     */
     RangePage page(RangeQuery query, Key from, int maxKeys, long maxBytes) {
         if (query.revision() <= 0) {
             throw new IllegalArgumentException("pages are read at a pinned revision: " + query);
@@ -149,7 +158,9 @@ public final class MvccStore implements AutoCloseable {
         return readAt(query.revision(), view -> new RangeReader(query, view, 0, maxBytes).readPage(from, maxKeys));
     }
 
-    /** How many keys of the range are alive at a revision (0 or less: now). */
+    /**
+     * Counts the range's live keys at a revision (0 or less means the current one).
+     */
     public long count(KeyRange range, long revision) {
         return revision <= 0
                 ? readPinned(current -> new PublishedView(this, current, current).count(range))
@@ -157,14 +168,14 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * How large a range is now, without looking at any key: some hundred may be missing at its ends, and the length of keys
-     * is that of one in some hundred.
+     * Estimates the range's current size without reading any key. The count may miss a few hundred
+     * keys at the edges, and key lengths are sampled from one key in a few hundred.
      */
     public RangeSize estimate(KeyRange range) {
         BlockCopy blocks = counts.copy(range, this::currentRevision);
         long found = 0;
         long bytes = 0;
-        // The range may hold no more than a part of the first and of the last.
+        // The range may cover the first and last block only partly.
         for (int block = 1; block < blocks.size() - 1; block++) {
             found += blocks.count(block);
             bytes += blocks.count(block) * blocks.start(block).length();
@@ -173,18 +184,18 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * Lets {@code reads} look at the published state, all of them at the same revision. If the compact mark passes that
-     * revision meanwhile, what came of it, also an exception, is dropped and {@code reads} is called again: it must have no
-     * effect but its result.
+     * Runs {@code reads} against the published state at one revision. If compaction passes that
+     * revision meanwhile, the result or exception is discarded and {@code reads} runs again, so it
+     * must have no side effects.
      */
     public <T> T read(Function<ReadView, T> reads) {
         return readPinned(current -> reads.apply(new PublishedView(this, current, current)));
     }
 
     /**
-     * Offers the changes with {@code fromRevision <= main <= toRevision} in order, at most {@code maxRevisions} whole
-     * revisions of them, and fewer if they are large. Returns the revision to go on from: {@code toRevision + 1} when all
-     * were offered.
+     * Visits the changes with {@code fromRevision <= main <= toRevision} in order, at most {@code
+     * maxRevisions} whole revisions of them, and fewer if they are large. Returns the revision to
+     * continue from: {@code toRevision + 1} when all were visited.
      */
     public long changes(long fromRevision, long toRevision, int maxRevisions, Consumer<Change> visitor)
             throws CompactedException {
@@ -192,7 +203,7 @@ public final class MvccStore implements AutoCloseable {
         while (true) {
             int content = settledContent();
             long next = findChanges(fromRevision, toRevision, maxRevisions, found);
-            // Nothing is offered before it is certain that nothing was erased meanwhile.
+            // Before visiting any change, verify that none was erased meanwhile.
             checkHistory(fromRevision);
             if (content == contents) {
                 found.forEach(visitor);
@@ -257,8 +268,9 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * The marshaled KeyValue of the change's key at the revision before it; null if absent then, or compacted. A change that
-     * creates the key has nothing before it, also where the same transaction deleted the key just before (etcd: watch.go).
+     * The marshaled KeyValue of the change's key at the revision before it; null if absent then, or
+     * compacted. A change that creates the key has no previous value, even if the same transaction
+     * deleted the key just before (etcd: watch.go).
      */
     public byte @Nullable [] keyValueBefore(Change change) {
         long revision = change.revision().main() - 1;
@@ -283,15 +295,17 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * etcd's HashKV of a revision (0: current), from the cache of compaction hashes where it is there.
-     *
+     * etcd's HashKV of a revision (0: current), served from the cached compaction hashes if
+     * possible.
      * @throws EtcdException COMPACTED or FUTURE_REVISION
      */
     public KvHash hashKv(long revision) {
         return hashes.hashKv(revision);
     }
 
-    /** The hashes of the newest compactions, the newest first: of what was there before the erasing. */
+    /**
+     * The hashes of recent compactions, newest first, each computed before erasing.
+     */
     public List<KvHash> compactionHashes() {
         return hashes.kept();
     }
@@ -323,7 +337,7 @@ public final class MvccStore implements AutoCloseable {
         writeLock.lock();
         nextContent();
         try {
-            counts.stopStoring(); // they are of what goes now
+            counts.stopStoring(); // the counts describe the content that is being replaced
             engine.restore(checkpoint);
             generation++;
             keys.clearCache();
@@ -333,14 +347,16 @@ public final class MvccStore implements AutoCloseable {
             size.load(engine, history);
             writer.reset();
             compactor.resume();
-            hashes.clear(); // last: up to here a job of before may still leave one
+            hashes.clear(); // last: until here an earlier job may still add one
         } finally {
             nextContent();
             writeLock.unlock();
         }
     }
 
-    /** Stops the compactor, and leaves the counts of keys as they are now. Does not close the engine. */
+    /**
+     * Stops the compactor and persists the key counts. Does not close the engine.
+     */
     @Override
     public void close() {
         compactor.close();
@@ -348,17 +364,19 @@ public final class MvccStore implements AutoCloseable {
         cache.close();
     }
 
-    /** Else the next start reads what was written since they were last stored, to count it. */
+    /**
+     * Saves the next start from replaying history to update the counts.
+     */
     private void storeCounts() {
         if (!writeLock.tryLock()) {
-            return; // held by a write that raft has given up on
+            return; // held by a write that Raft has abandoned
         }
         try {
             EngineBatch batch = engine.newBatch();
             counts.storeAll(batch, currentRevision);
             engine.write(batch);
         } catch (EngineException failure) {
-            LOG.debug("the next start counts anew", failure);
+            LOG.debug("key counts not stored; the next start rebuilds them", failure);
         } finally {
             writeLock.unlock();
         }
@@ -392,7 +410,8 @@ public final class MvccStore implements AutoCloseable {
             });
             counts.split();
         } catch (RuntimeException | Error failure) {
-            counts.stopStoring(); // the batch may have had some that nobody else remembers
+            counts.stopStoring(); // the failed batch may have held counts that are no longer marked
+            // dirty
             throw failure;
         } finally {
             writeLock.unlock();
@@ -462,13 +481,14 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
-     * Which content is there; waits while it is being replaced. Whoever reads takes this first, and reads again if {@link #isStill}
-     * says afterwards that it was replaced: revisions, marks and records change one after the other then.
+     * Begins a seqlock read, waiting for a running restore. The reader must retry unless {@link
+     * #isStill} holds afterwards, because a restore does not change revisions, marks and records
+     * atomically.
      */
     int settledContent() {
         int content = contents;
         while (isBeingReplaced(content)) {
-            writeLock.lock(); // held as long as that takes
+            writeLock.lock(); // a restore holds the lock throughout
             try {
                 content = contents;
             } finally {
@@ -488,10 +508,13 @@ public final class MvccStore implements AutoCloseable {
         return content == contents;
     }
 
-    /** Ends a read that may take long when the content is to be replaced, which waits for it: it begins again after that. */
+    /**
+     * Aborts a long read that a pending restore would have to wait for. The read is retried after
+     * the restore.
+     */
     void checkSettled() {
         if (isBeingReplaced()) {
-            throw new IllegalStateException("the content is being replaced");
+            throw new IllegalStateException("a snapshot restore is in progress");
         }
     }
 
@@ -516,7 +539,10 @@ public final class MvccStore implements AutoCloseable {
         }
     }
 
-    /** Reads at the published revision; again, at a later one, if the compact mark passed it meanwhile. */
+    /**
+     * Reads at the published revision, and retries at a later one if compaction passed it
+     * meanwhile.
+     */
     private <T> T readPinned(LongFunction<T> read) {
         while (true) {
             int content = settledContent();
@@ -527,7 +553,7 @@ public final class MvccStore implements AutoCloseable {
                     return result;
                 }
             } catch (RuntimeException failure) {
-                // Whoever looked at what was being erased may have stumbled over anything.
+                // A read that races with erasing can fail in any way.
                 if (compactedRevision <= current && isStill(content)) {
                     throw failure;
                 }
@@ -558,7 +584,10 @@ public final class MvccStore implements AutoCloseable {
         }
     }
 
-    /** The newest record, or a compaction that has erased it, tells the revision: keys are not looked at. */
+    /**
+     * Derives the revision from the newest history record, or from a compaction that erased it,
+     * without scanning keys.
+     */
     private void loadRevisions() {
         long scheduled = Meta.SCHEDULED_COMPACTION.read(engine, NEVER_COMPACTED)[0];
         long finished = Meta.FINISHED_COMPACTION.read(engine, NEVER_COMPACTED)[0];

@@ -2,7 +2,10 @@ package io.metastore.storage.mvcc;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What was done with keys since the store was opened: operations, not keys (etcd: server/storage/mvcc/metrics.go). */
+/**
+ * Counts operations, not affected keys, since the store was opened (etcd:
+ * server/storage/mvcc/metrics.go).
+ */
 public final class OperationCounts {
     final LongAdder puts = new LongAdder();
     final LongAdder deletes = new LongAdder();
@@ -24,7 +27,9 @@ public final class OperationCounts {
         return ranges.sum();
     }
 
-    /** Commands that did more than one of the above. */
+    /**
+     * The number of commands with more than one operation.
+     */
     public long txns() {
         return txns.sum();
     }

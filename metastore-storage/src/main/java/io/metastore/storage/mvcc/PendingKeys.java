@@ -8,17 +8,22 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What the open batch has changed: each key's versions in it, newest first. Owned by the apply thread. */
+/**
+ * The versions of each key in the open batch, newest first. Owned by the apply thread.
+ */
 final class PendingKeys {
 
     /** A version in the open batch, the one before it there, and whether the key was alive before the batch. */
     record Version(Head head, @Nullable Version older, boolean wasAlive) {}
 
-    /** A map never shrinks, and each batch walks through all of it, three times. Few batches have more keys than this. */
+    /**
+     * A map's table never shrinks, and each batch iterates over it three times. Few batches have
+     * more keys than this.
+     */
     private static final int MAX_KEPT = 1 << 9;
 
     private Map<Key, Version> versions = new HashMap<>();
-    // Made when a range is first asked for in a batch.
+    // Built on the batch's first range read.
     private @Nullable NavigableMap<Key, Version> sorted;
 
     @Nullable

@@ -3,20 +3,22 @@ package io.metastore.storage.mvcc;
 import java.util.Locale;
 
 /**
- * Which prefixes to measure. A prefix ends with a separator; its depth is the number of separators in it, counted behind {@code
- * below} and without one right there: below nothing, {@code /registry/} has depth 1.
- *
- * @param below only keys that begin with it; empty for all
- * @param separator at least a byte
- * @param depth prefixes down to this one, 1 to {@link #MAX_DEPTH}
- * @param top how many of the largest, 1 to {@link #MAX_TOP}
- * @param order what makes a prefix large
+ * Selects the prefixes to measure. A prefix ends with a separator. Its depth is the number of
+ * separators after {@code below}, ignoring a leading one: with an empty {@code below}, {@code
+ * /registry/} has depth 1.
+ * @param below counts only keys with this prefix; empty for all
+ * @param separator at least one byte
+ * @param depth the maximum depth, 1 to {@link #MAX_DEPTH}
+ * @param top the number of prefixes to report, 1 to {@link #MAX_TOP}
+ * @param order the ranking criterion
  */
 public record PrefixQuery(Key below, Key separator, int depth, int top, Order order) {
     public static final int MAX_DEPTH = 16;
     public static final int MAX_TOP = 10_000;
 
-    /** What prefixes are ranked by. */
+    /**
+     * The ranking criterion.
+     */
     public enum Order {
         KEYS,
         BYTES
@@ -29,7 +31,10 @@ public record PrefixQuery(Key below, Key separator, int depth, int top, Order or
         }
     }
 
-    /** Where the prefixes of a key end that begins with {@code below}: fills {@code ends} and returns how many there are. */
+    /**
+     * Fills {@code ends} with the end offsets of the key's prefixes and returns their number. The
+     * key must start with {@code below}.
+     */
     int ends(byte[] key, int[] ends) {
         byte[] separating = separator.bytes();
         int found = 0;

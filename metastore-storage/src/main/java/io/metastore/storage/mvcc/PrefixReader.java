@@ -7,15 +7,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures prefixes without a scan of all keys. The counted blocks know how many keys lie between two keys: where both begin
- * with the same prefixes, so do all between them, and nobody needs to look. What is looked at, within bounds of blocks and of
- * time: the blocks in which one prefix ends and another begins, so that keys are counted exactly, and some of the others for
- * the mean size of their keys.
- *
- * <p>A block that is not looked at counts for the prefixes that all its keys have. So every prefix which is larger than a few
- * blocks is found, however many small ones there are.
- *
- * <p>Reads at one revision; holds up writes for the copying of some hundred counts at a time. Any thread that may wait for the disk.
+ * Measures prefixes without a full scan. If both bounds of a count block have the same prefixes, so
+ * do all its keys, and its stored count suffices. Within block and time limits, the reader scans
+ * the blocks that contain a prefix boundary, for exact counts, and samples others for the mean
+ * size.
+ * <p>An unscanned block counts towards the prefixes common to all its keys. Every prefix larger
+ * than a few blocks is therefore found, however many small ones exist.
+ * <p>It reads at one revision, and blocks writes only while copying a few hundred counts at a time.
+ * Thread-safe; may block on disk I/O.
  */
 public final class PrefixReader {
     /** Blocks looked at for exact counts, and as many again for sizes: together not many more than a million keys. */
@@ -37,7 +36,10 @@ public final class PrefixReader {
         this.maxBlocks = maxBlocks;
     }
 
-    /** Measures at the current revision; again at a later one if the compact mark passes it meanwhile, or all is replaced. */
+    /**
+     * Measures at the current revision. Retries if a compaction passes that revision or a snapshot
+     * is restored meanwhile.
+     */
     public PrefixReport read(PrefixQuery query) {
         return store.read(view -> {
             KeyRange range = KeyRange.ofPrefix(query.below());

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Adds up keys and bytes by prefix. What is added comes in key order, so that only the prefixes of the newest key are open; of
- * those that are closed the largest are kept. Belongs to one thread.
+ * Sums keys and bytes by prefix. Input is in key order, so only the latest key's prefixes are open;
+ * of the finished ones it keeps the largest. Not thread-safe.
  */
 final class PrefixTally {
     /** A prefix that further keys may have. */

@@ -7,8 +7,8 @@ import io.metastore.api.rpc.RangeRequest.SortOrder;
 import io.metastore.api.rpc.RangeRequest.SortTarget;
 
 /**
- * What to read: which keys, at which revision (0 or less: now), and how to choose, order and cut them. Bounds of 0 are no
- * bounds, a limit of 0 or less is none.
+ * A range read: its keys, revision (0 or less means the current one), filters, sort order and
+ * limit. A filter bound of 0 and a limit of 0 or less mean unbounded.
  */
 public record RangeQuery(
         KeyRange range,
@@ -64,7 +64,9 @@ public record RangeQuery(
                 maxCreateRevision);
     }
 
-    /** Whether a page of it may be cut in key order, before anything is sorted. */
+    /**
+     * Whether the limit can be applied in key order, before sorting.
+     */
     public boolean isKeyOrdered() {
         return order == SortOrder.NONE || (order == SortOrder.ASCEND && target == SortTarget.KEY);
     }

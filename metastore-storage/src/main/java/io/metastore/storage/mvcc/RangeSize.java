@@ -1,4 +1,6 @@
 package io.metastore.storage.mvcc;
 
-/** How many keys live in a range, and how long they are together; about. */
+/**
+ * The approximate number and total length of the live keys in a range.
+ */
 public record RangeSize(long keys, long keyBytes) {}

@@ -3,17 +3,26 @@ package io.metastore.storage.mvcc;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The key space at one moment: what a transaction's compares and reads look at. */
+/**
+ * A point-in-time view of the keyspace for a transaction's compares and reads.
+ */
 public interface ReadView {
 
-    /** The store's revision at that moment, for headers. */
+    /**
+     * The view's revision, for response headers.
+     */
     long revision();
 
-    /** The version of {@code key} alive at that moment, null if none is. */
+    /**
+     * The live version of {@code key} in this view, or null.
+     */
     @Nullable
     Head head(Key key);
 
-    /** Offers the live versions in key order until {@code more} says false; true if it never did. */
+    /**
+     * Visits the live versions in key order until {@code more} returns false. Returns true if it
+     * never did.
+     */
     boolean forEachHead(KeyRange range, Predicate<Head> more);
 
     /** Like {@link #forEachHead}, and faster if {@code more} reads the values. */
@@ -22,8 +31,7 @@ public interface ReadView {
     }
 
     /**
-     * Answers a query; a query without a revision is about this moment.
-     *
+     * Evaluates a query, by default at the view's revision.
      * @throws io.metastore.api.EtcdException COMPACTED or FUTURE_REVISION
      */
     RangeResult range(RangeQuery query);

@@ -4,7 +4,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The latest births and deaths of keys, to take present counts back to a revision not long ago. Guarded by {@link KeyCounts}. */
+/**
+ * Recent key creations and deletions, used to roll current counts back to a recent revision.
+ * Guarded by {@link KeyCounts}.
+ */
 final class RecentDeltas {
     /** A key may be as long as a request. */
     private static final long MAX_KEY_BYTES = 16 << 20;
@@ -21,7 +24,9 @@ final class RecentDeltas {
         this.floor = floor;
     }
 
-    /** The oldest revision that counts can be taken back to: every delta after it is here. */
+    /**
+     * The oldest revision that counts can be rolled back to. All later deltas are retained.
+     */
     long floor() {
         return floor;
     }

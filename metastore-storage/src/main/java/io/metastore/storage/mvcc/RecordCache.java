@@ -4,26 +4,25 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the newest versions of keys that were lately written or read, for all threads: bounded in memory, and what does not
- * stay there in a {@link SpillFile}, as far as there is one.
- *
- * <p>Exact: what it holds is what {@code kv} holds. The apply thread replaces records after each engine write; a reader that
- * has missed may add what it found only if the key was not written since before it looked ({@link #stamp}), for otherwise it
- * could bring back an old version after the new one was evicted.
+ * A thread-safe, bounded cache of the newest versions of recently used keys. Evicted records go to
+ * an optional {@link SpillFile}.
+ * <p>The cache always matches {@code kv}. The apply thread replaces records after each engine
+ * write. After a miss, a reader may insert its result only if the key was not written since its
+ * {@link #stamp}; otherwise it could restore an old version after the new one was evicted.
  */
 final class RecordCache implements AutoCloseable {
     private final History history;
     private final @Nullable SpillFile file;
     private final CacheShard[] parts;
-    // Of the apply thread.
+    // Confined to the apply thread.
     private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
 
     /**
-     * @param maxBytes of the records in memory, less than 16 KiB for none; their tables take 16 to 32 bytes a record beside it,
-     *     and 12 to 24 bytes for each in the file
-     * @param maxSpillBytes of the file, 0 for none
-     * @param directory of the file, null for none
-     * @param history where the bytes of a version are read from when only its numbers are here
+     * @param maxBytes the limit for records in memory, disabled below 16 KiB; the tables add 16 to
+     * 32 bytes per record, and 12 to 24 per spilled record
+     * @param maxSpillBytes the spill file's size limit, 0 for no file
+     * @param directory the spill file's directory, null for no file
+     * @param history loads the values of metadata-only records
      */
     RecordCache(long maxBytes, long maxSpillBytes, @Nullable Path directory, History history) {
         this.history = history;
@@ -38,28 +37,38 @@ final class RecordCache implements AutoCloseable {
         }
     }
 
-    /** The newest version with its bytes, a tombstone perhaps; null if it is not here. May read the file. */
+    /**
+     * The newest version with its value, possibly a tombstone; null on a miss. May read the spill
+     * file.
+     */
     @Nullable
     Head get(Key key) {
         int hash = KeyedBytes.hash(key.bytes());
         return part(hash).get(key, hash, true);
     }
 
-    /** As {@link #get}, but null too where reads of the file have lately waited for the disk: for threads that must not. */
+    /**
+     * Like {@link #get} for threads that must not block. Skips the spill file if its recent reads
+     * were slow.
+     */
     @Nullable
     Head getIfQuick(Key key) {
         int hash = KeyedBytes.hash(key.bytes());
         return part(hash).get(key, hash, false);
     }
 
-    /** Apply thread: the newest version, perhaps its numbers only; null if it is not here. */
+    /**
+     * Apply thread: the newest version, possibly metadata only; null on a miss.
+     */
     @Nullable
     Head numbers(Key key) {
         int hash = KeyedBytes.hash(key.bytes());
         return part(hash).numbers(key, hash, history);
     }
 
-    /** To be taken before the engine is asked for what {@link #offer} will then bring. */
+    /**
+     * Take the stamp before the engine lookup, and pass it to {@link #offer}.
+     */
     int stamp(Key key) {
         int hash = KeyedBytes.hash(key.bytes());
         return part(hash).stamp(hash);

@@ -1,10 +1,10 @@
 package io.metastore.storage.mvcc;
 
 /**
- * What stands before the marshaled KeyValue in a stored value, in {@code rev} and {@code kv} alike: the change's revision,
- * what it did to its key, and the record of the same key before it with the length of its KeyValue.
- *
- * <p>As bytes: flags, then main and sub, then, if there is one, the superseded main, sub and length; numbers are base-128.
+ * The header before the marshaled KeyValue in {@code rev} and {@code kv}: the change's revision and
+ * kind, and the revision and KeyValue length of the key's previous record.
+ * <p>Format: flags, main, sub and, if there is a superseded record, its main, sub and length.
+ * Numbers are varints.
  */
 record RecordHeader(
         long main,
@@ -15,7 +15,9 @@ record RecordHeader(
         int supersededBytes,
         int keyValueBytes) {
 
-    /** What the change did to the life of its key. */
+    /**
+     * Whether the change created, updated or deleted its key.
+     */
     enum Kind {
         CREATION,
         UPDATE,
@@ -24,19 +26,27 @@ record RecordHeader(
 
     static final int MAX_HEADER_BYTES = 1 + 5 * Varints.MAX_BYTES;
 
-    /** What a record costs in the account of the store's size beside its KeyValue: its element and key in an etcd's database. */
+    /**
+     * A record's overhead in the tracked database size: its leaf element and key in an etcd
+     * database.
+     */
     static final int OVERHEAD_BYTES = 33;
 
     private static final int TOMBSTONE = 1;
     private static final int SUPERSEDES = 2;
     private static final int CREATION = 4;
 
-    /** Of a stored value, or of the start of one that is {@code length} bytes long. */
+    /**
+     * Decodes the header from a stored value, or from a prefix of one whose full size is {@code
+     * length}.
+     */
     static RecordHeader decode(byte[] stored, int length) {
         return decode(stored, 0, length);
     }
 
-    /** Of a stored value that lies in an array from {@code start} to {@code end}. */
+    /**
+     * Decodes the header of the stored value between {@code start} and {@code end}.
+     */
     static RecordHeader decode(byte[] stored, int start, int end) {
         int flags = stored[start];
         long main = Varints.get(stored, start + 1);
@@ -85,7 +95,9 @@ record RecordHeader(
         return kind == Kind.TOMBSTONE;
     }
 
-    /** What it does to the number of live keys. */
+    /**
+     * The change in the number of live keys.
+     */
     int liveDelta() {
         return switch (kind) {
             case CREATION -> 1;
@@ -121,12 +133,17 @@ record RecordHeader(
         return (flags & CREATION) != 0 ? Kind.CREATION : Kind.UPDATE;
     }
 
-    /** Exact, because the files of snapshots are laid out by the account; a tombstone's key has one byte more. */
+    /**
+     * Must be exact, because snapshot files are laid out from the tracked size. A tombstone's key
+     * is one byte longer.
+     */
     int cost() {
         return OVERHEAD_BYTES + keyValueBytes + (tombstone() ? 1 : 0);
     }
 
-    /** Of a record that is superseded by anything but a creation, and so no tombstone. */
+    /**
+     * The cost of the superseded record, which is not a tombstone unless this change is a creation.
+     */
     int supersededCost() {
         return supersedes() ? OVERHEAD_BYTES + supersededBytes : 0;
     }

@@ -8,12 +8,15 @@ import java.io.UncheckedIOException;
 /** The bytes of a response message after its header field. Immutable; made of stored bytes, nothing parsed. */
 public interface ResponseBody {
 
-    /** Of any message (grpc-go's bound, which is etcd's), less what may stand around the body. */
+    /**
+     * The maximum message size of grpc-go, and thus etcd, minus an allowance for the fields around
+     * the body.
+     */
     int MAX_BYTES = Integer.MAX_VALUE - (64 << 10);
 
     /**
-     * Has no field. Of a class of its own: a thread that makes the first body of another class needs this interface initialized, and
-     * would wait for ever for one that initializes it and needs that class (JLS 12.4.2).
+     * The empty body. It has its own class to avoid a class initialization deadlock between this
+     * interface and another implementation (JLS 12.4.2).
      */
     ResponseBody EMPTY = new ResponseBody() {
         @Override
@@ -26,14 +29,16 @@ public interface ResponseBody {
     };
 
     /**
-     * In bytes. More than {@link #MAX_BYTES} is no message that can be sent: such a body has a size and nothing else, since
-     * whoever made it may have been changing the state and had to go on.
+     * The size in bytes. A body above {@link #MAX_BYTES} cannot be sent and has no content. It
+     * exists because its creator may have been changing the state and could not abort.
      */
     long size();
 
     void writeTo(OutputStream target) throws IOException;
 
-    /** All of it in one piece: for tests, and for those who want to parse it. */
+    /**
+     * Returns the body as one array, for tests and parsing.
+     */
     default byte[] toByteArray() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(Math.toIntExact(size()));
         try {

@@ -2,11 +2,15 @@ package io.metastore.storage.mvcc;
 
 import java.util.Locale;
 
-/** An answer that cannot be sent, or that would take more memory than one read may. It says so as grpc-go does. */
+/**
+ * A response exceeds the message size limit or the read memory limit. The text matches grpc-go's.
+ */
 public final class ResponseTooLargeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** @param bytes of the answer, or of as much of it as was read */
+    /**
+     * @param bytes the size of the response, or of the part read so far
+     */
     public ResponseTooLargeException(long bytes, long maxBytes) {
         super(
                 String.format(Locale.ROOT, "grpc: trying to send message larger than max (%d vs. %d)", bytes, maxBytes),

@@ -1,8 +1,13 @@
 package io.metastore.storage.mvcc;
 
-/** A set of revisions without an object for each: open addressing over pairs of longs. One thread. */
+/**
+ * A set of revisions without an object for each: open addressing over pairs of longs. Not
+ * thread-safe.
+ */
 final class RevisionSet {
-    /** Main 0 is no revision of a record, so it marks a free slot. */
+    /**
+     * No record has main revision 0, so it marks a free slot.
+     */
     private long[] slots = new long[64];
 
     private int size;

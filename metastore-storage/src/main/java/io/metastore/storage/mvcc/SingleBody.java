@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
 
-/** The body of the commonest answer: one stored KeyValue, and a count of one. */
+/**
+ * The body of the most common response: one stored KeyValue, and a count of one.
+ */
 final class SingleBody implements ResponseBody {
     private static final byte KVS = (2 << 3) | 2;
     private static final byte[] COUNT_OF_ONE = {4 << 3, 1};

@@ -9,20 +9,23 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part's share of the {@link SpillFile}, and where each record lies in it. Records are appended to segments; when all are full,
- * the one that was filled longest ago is forgotten and overwritten.
- *
- * <p>A record is known by its key's hash alone: of two keys with the same hash only the one that came last is here. It is as
- * {@link KeyedBytes} has it, with the checksum of all that follows mixed into the hash that it begins with: what the disk has
- * changed is not found, and the engine is asked.
- *
- * <p>Belongs to who holds the part's lock, but for {@link #read}, which must not hold it: a read may wait for the disk.
+ * One shard's region of the {@link SpillFile}, with its index. Records are appended to segments;
+ * when all are full, the oldest is overwritten.
+ * <p>Records are indexed by key hash only, so a collision keeps the later key. The layout is that
+ * of {@link KeyedBytes}, with a checksum of the rest mixed into the leading hash. A corrupt record
+ * is a cache miss, and the read falls back to the engine.
+ * <p>Guarded by the shard's lock, except for {@link #read}, which may block on disk I/O and must
+ * not hold it.
  */
 final class SpillRegion implements KeyedBytes.EvictionListener {
     static final int SEGMENT_BYTES = 256 << 10;
-    /** Of a share that is worth having. */
+    /**
+     * The smallest useful region.
+     */
     static final int MIN_BYTES = 2 * SEGMENT_BYTES;
-    /** Longer records are not taken. */
+    /**
+     * Larger records are not spilled.
+     */
     static final int MAX_RECORD_BYTES = 4 << 10;
 
     static final long NONE = -1;
@@ -39,19 +42,20 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     private final SpillFile file;
     private final long start;
     private final int[] ends;
-    // How often a segment was given to other records.
+    // How often each segment has been reused.
     private final AtomicIntegerArray laps;
-    // A hash in the high half, where its record lies, in longs from the start, in the low half.
+    // Each slot has the hash in its high half and the record's offset, in 8-byte units, in its low
+    // half.
     private long[] table = emptyTable(MIN_TABLE);
     private int records;
     private int current;
-    // What was evicted and is not in the file yet: it follows on the end of the current segment.
+    // Evicted records that have yet to be appended to the current segment.
     private final byte[] evicted = new byte[WRITE_BYTES];
     private int evictedBytes;
 
     /**
-     * @param start of the share in the file, bytes
-     * @param bytes of the share, {@link #MIN_BYTES} at least
+     * @param start the region's byte offset in the file
+     * @param bytes the region's size, at least {@link #MIN_BYTES}
      */
     SpillRegion(SpillFile file, long start, long bytes) {
         this.file = file;
@@ -60,7 +64,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         this.laps = new AtomicIntegerArray(ends.length);
     }
 
-    /** Where the record of such a key lies, to be handed to {@link #read}; {@link #NONE} if it is not here. */
+    /**
+     * Returns the record's location for {@link #read}, or {@link #NONE}.
+     */
     long find(int hash) {
         int slot = slotOf(hash);
         if (table[slot] == NONE) {
@@ -101,7 +107,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         return KeyedBytes.isOf(key, record, 0) ? record : null;
     }
 
-    /** Forgets the record of keys with such a hash. */
+    /**
+     * Removes the record with this hash.
+     */
     void remove(int hash) {
         int slot = slotOf(hash);
         if (table[slot] != NONE) {
@@ -181,7 +189,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
             }
             at += size;
         }
-        // Before anything is written here: who reads it meanwhile finds the lap over afterwards.
+        // Increment before overwriting, so that a concurrent reader detects the reuse.
         laps.incrementAndGet(current);
     }
 
@@ -197,7 +205,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         table[slot] = ((long) hash << 32) | position;
     }
 
-    /** Where the hash is, or would be put. */
+    /**
+     * The slot that holds the hash, or the free slot for it.
+     */
     private int slotOf(int hash) {
         int mask = table.length - 1;
         int slot = hash & mask;
@@ -207,7 +217,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         return slot;
     }
 
-    /** Moves up those behind the slot that would no longer be found across a gap. */
+    /**
+     * Frees a slot and shifts back the entries whose probe sequence the gap would break.
+     */
     private void free(int slot) {
         int mask = table.length - 1;
         int gap = slot;

@@ -1,18 +1,24 @@
 package io.metastore.storage.mvcc;
 
-/** Protobuf's base-128 numbers, in their shortest form. */
+/**
+ * Protobuf varints in their shortest encoding.
+ */
 final class Varints {
     static final int MAX_BYTES = 10;
 
     private Varints() {}
 
-    /** Bytes that {@code value} takes: how far to go on after {@link #get}. */
+    /**
+     * The encoded length of {@code value}, by which to advance after {@link #get}.
+     */
     static int size(long value) {
         // 1 + floor(log128(value)), without a division: 9/64 is close enough to 1/7 for 64 bits.
         return (Long.SIZE * 9 + 64 - Long.numberOfLeadingZeros(value) * 9) >>> 6;
     }
 
-    /** Writes {@code value} and returns the position behind it. */
+    /**
+     * Writes {@code value} and returns the position after it.
+     */
     static int put(byte[] target, int position, long value) {
         int at = position;
         long rest = value;
@@ -37,6 +43,6 @@ final class Varints {
                 return value;
             }
         }
-        throw new IllegalStateException("damaged record: a number without an end");
+        throw new IllegalStateException("damaged record: unterminated varint");
     }
 }

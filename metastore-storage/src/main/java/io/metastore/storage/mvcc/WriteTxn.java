@@ -12,10 +12,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one open batch of changes: many commands, each seeing those before it. Belongs to the apply thread.
- *
- * <p>A batch is {@code (begin … end)* commit}. Between {@code begin} and {@code end} one command makes its changes, which
- * share a main revision; nothing is visible to others before {@code commit} has written them all at once.
+ * The one open batch of changes: many commands, each seeing those before it. Confined to the apply
+ * thread.
+ * <p>A batch is {@code (begin … end)* commit}. Between {@code begin} and {@code end} one command
+ * makes its changes, which share a main revision; nothing is visible to others before {@code
+ * commit} has written them atomically.
  */
 public final class WriteTxn implements ReadView {
     private static final int NO_CHANGE = 0;
@@ -31,7 +32,7 @@ public final class WriteTxn implements ReadView {
     private long lastRevision;
     private long compactMark;
     private long liveKeys;
-    // Of the command under way.
+    // State of the current command.
     private long sub = NO_CHANGE;
     private int done;
     private long answerBytes;
@@ -77,8 +78,8 @@ public final class WriteTxn implements ReadView {
     }
 
     /**
-     * Deletes every live key of the range in key order, telling each; returns how many. Those told may be numbers only: the
-     * bytes of a whole range need not fit the heap.
+     * Deletes the range's live keys in order, reports each, and returns their number. Reported
+     * versions may be metadata only, because the range's values need not fit the heap.
      */
     public long deleteRange(KeyRange range, @Nullable Consumer<Head> deleted) {
         done++;
@@ -110,9 +111,8 @@ public final class WriteTxn implements ReadView {
     }
 
     /**
-     * Counts a version that the answer to the command is going to tell.
-     *
-     * @throws ResponseTooLargeException if the answer would hold more than one read may
+     * Charges a version to the command's response.
+     * @throws ResponseTooLargeException if the response would exceed the read memory limit
      */
     public void hold(Head head) {
         answerBytes += RangeReader.ENTRY_BYTES + head.keyValueLength();
@@ -123,9 +123,8 @@ public final class WriteTxn implements ReadView {
     }
 
     /**
-     * Answers a query as part of what the command answers.
-     *
-     * @throws ResponseTooLargeException if the answer would hold more than one read may
+     * Evaluates a query and charges it to the command's response.
+     * @throws ResponseTooLargeException if the response would exceed the read memory limit
      */
     @Override
     public RangeResult range(RangeQuery query) {
@@ -162,7 +161,9 @@ public final class WriteTxn implements ReadView {
         return now.withValues(now.heads(range, false)).allMatch(more);
     }
 
-    /** Ends the command: true if it changed something, so that its revision is taken. */
+    /**
+     * Finishes the command. Returns true if it made a change and so consumed a revision.
+     */
     public boolean end() {
         if (done > 1) {
             store.operations().txns.increment();
@@ -182,9 +183,10 @@ public final class WriteTxn implements ReadView {
     }
 
     /**
-     * Moves the compact mark, visible to this batch at once and to readers with its commit; erasing follows behind it.
-     *
-     * @throws EtcdException COMPACTED at or below the mark, FUTURE_REVISION above the current revision
+     * Advances the compact revision, immediately for this batch and on commit for readers. Records
+     * are erased later.
+     * @throws EtcdException COMPACTED at or below the compact revision, FUTURE_REVISION above the
+     * current revision
      */
     public void compact(long revision) {
         if (revision <= compactMark) {
@@ -200,12 +202,17 @@ public final class WriteTxn implements ReadView {
         Meta.SCHEDULED_COMPACTION.put(batch, revision);
     }
 
-    /** The compact mark as this batch sees it, -1 if there never was a compaction. */
+    /**
+     * The compact revision as this batch sees it, -1 if there never was a compaction.
+     */
     public long compactedRevision() {
         return compactMark;
     }
 
-    /** Writes the batch, publishes its revision and compact mark, and returns its changes in order. */
+    /**
+     * Writes the batch, publishes its revision and compact revision, and returns its changes in
+     * order.
+     */
     public List<Change> commit() {
         assert sub == NO_CHANGE : "commit inside a command";
         for (PendingKeys.Version version : pending.all()) {
@@ -219,7 +226,9 @@ public final class WriteTxn implements ReadView {
         return published;
     }
 
-    /** Forgets the open batch and starts from what is published. */
+    /**
+     * Discards the open batch and returns to the published state.
+     */
     void reset() {
         changes = new ArrayList<>();
         clear();
@@ -240,7 +249,9 @@ public final class WriteTxn implements ReadView {
         return new PendingView(store, pending, revision());
     }
 
-    /** The newest version as the batch sees it, a tombstone perhaps. */
+    /**
+     * The newest version as the batch sees it, possibly a tombstone.
+     */
     private @Nullable Head newest(Key key) {
         PendingKeys.Version changed = pending.newest(key);
         return changed != null ? changed.head() : store.keys().newestForWriter(key);

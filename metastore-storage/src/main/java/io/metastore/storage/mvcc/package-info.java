@@ -1,4 +1,7 @@
-/** The revisioned key space: every change kept in order, read at any revision that is not compacted. */
+/**
+ * The multi-version keyspace, which stores every change in order and can be read at any uncompacted
+ * revision.
+ */
 @NullMarked
 package io.metastore.storage.mvcc;
 

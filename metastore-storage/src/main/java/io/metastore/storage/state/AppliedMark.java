@@ -6,7 +6,10 @@ import io.metastore.storage.engine.EngineReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The last log entry the state holds. It is written with what that entry changed, so that none is applied twice or lost. */
+/**
+ * The index and term of the last applied entry. It is written atomically with the entry's changes,
+ * so no entry is lost or applied twice.
+ */
 record AppliedMark(long index, long term) {
     static final AppliedMark NONE = new AppliedMark(0, 0);
 

@@ -44,7 +44,7 @@ final class AuthChangeCodec {
         if (change instanceof AuthChange.RevokePermission) {
             return LogCommand.AUTH_ROLE_REVOKE_PERMISSION_FIELD_NUMBER;
         }
-        throw new AssertionError("no place in the log for " + change.getClass());
+        throw new AssertionError("no log encoding for " + change.getClass());
     }
 
     static MessageLite messageOf(AuthChange change) {
@@ -81,10 +81,12 @@ final class AuthChangeCodec {
         if (change instanceof AuthChange.RevokePermission revoke) {
             return revoke.request();
         }
-        throw new AssertionError("no place in the log for " + change.getClass());
+        throw new AssertionError("no log encoding for " + change.getClass());
     }
 
-    /** Of a command that holds a change of auth. */
+    /**
+     * Decodes a command that holds an auth change.
+     */
     static AuthChange changeOf(LogCommand command) {
         return switch (command.getCommandCase()) {
             case AUTH_ENABLE -> new AuthChange.Enable();
@@ -118,7 +120,7 @@ final class AuthChangeCodec {
                     SET_DOWNGRADE,
                     NO_OP,
                     LOG_IN,
-                    COMMAND_NOT_SET -> throw new AssertionError(command.getCommandCase() + " is no change of auth");
+                    COMMAND_NOT_SET -> throw new AssertionError(command.getCommandCase() + " is not an auth change");
         };
     }
 }

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The way a transaction goes: which of its two lists runs, and the same for each transaction nested in that list, in their
- * order. All compares are decided before the first operation, on the state before the whole transaction.
+ * The execution path of a transaction: the branch that it takes and, in order, those of its nested
+ * transactions. All compares are evaluated up front, against the state before the transaction.
  */
 record Branch(boolean succeeded, List<RequestOp> ops, List<Branch> nested) {
 

@@ -17,22 +17,28 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A change the raft group has agreed on. Applying it reads nothing but the command and the state: no clock, no random
- * source, no configuration. Every member must reach the same outcome.
- *
- * <p>A command decides all its refusals before its first change: it takes effect as a whole or not at all.
+ * A state change replicated through Raft. Applying it must be deterministic: it reads only the
+ * command and the state, never a clock, random source or configuration.
+ * <p>A command runs all its checks before its first change, so it is atomic.
  */
 public sealed interface Command {
 
-    /** Apply thread. What the command changes in the key space takes one revision, unless it says otherwise. */
+    /**
+     * Applies the command on the apply thread. Its keyspace changes share one revision unless
+     * documented otherwise.
+     */
     Outcome applyTo(StateTxn txn);
 
-    /** Bytes that the command counts for against the space quota; 0 if it needs none. */
+    /**
+     * The bytes charged against the space quota; 0 if the command needs no space.
+     */
     default long spaceCost() {
         return 0;
     }
 
-    /** Whether the command is refused while members disagree on their data. */
+    /**
+     * Whether the command is rejected while a CORRUPT alarm is active.
+     */
     default boolean needsIntactData() {
         return false;
     }
@@ -107,7 +113,9 @@ public sealed interface Command {
         }
     }
 
-    /** The request carries the id and the effective TTL: the proposer has chosen the one and raised the other. */
+    /**
+     * Grants a lease. The proposer has already chosen the ID and raised the TTL to the minimum.
+     */
     record LeaseGrant(LeaseGrantRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
@@ -141,7 +149,9 @@ public sealed interface Command {
         }
     }
 
-    /** How much time the leader says is left of leases; unknown ones are passed over. */
+    /**
+     * Records the remaining TTLs that the leader reports. Unknown leases are skipped.
+     */
     record LeaseCheckpoint(LeaseCheckpointRequest request) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
@@ -152,8 +162,9 @@ public sealed interface Command {
     }
 
     /**
-     * Leases whose time is over, revoked in their order; each that has keys takes a revision of its own. Void in an entry
-     * of another term than the leader had when it counted the time; those gone already are passed over.
+     * Revokes expired leases in order, with one revision for each that has keys. Leases that are
+     * already revoked are skipped. A no-op if the entry's term differs from the term in which the
+     * leader saw the expiry.
      */
     record RevokeExpired(List<Long> ids, long term) implements Command {
         public RevokeExpired {
@@ -181,13 +192,14 @@ public sealed interface Command {
     }
 
     /**
-     * What somebody asks for, who is checked when it is applied: by then he may be allowed less. A command that is not
-     * wrapped so comes from a member, or from a time when auth was off.
+     * A command with its caller, who is authorized at apply time because permissions may have been
+     * revoked by then. An unwrapped command comes from a member, or was proposed while auth was
+     * disabled.
      */
     record Asked(Caller caller, Command command) implements Command {
         public Asked {
             if (command instanceof Asked) {
-                throw new IllegalArgumentException("asked for by two callers");
+                throw new IllegalArgumentException("the command already has a caller");
             }
         }
 
@@ -215,7 +227,10 @@ public sealed interface Command {
         }
     }
 
-    /** A user whose password was right gets a token that all members know: {@code token}, a dot, and the entry's index. */
+    /**
+     * Registers a token for an authenticated user on all members: {@code token}, a dot, and the
+     * entry's index.
+     */
     record LogIn(String user, String token) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
@@ -235,7 +250,9 @@ public sealed interface Command {
         }
     }
 
-    /** A member says its name and where clients reach it. Of one that was removed meanwhile, nothing is noted. */
+    /**
+     * Publishes a member's name and client URLs. A no-op if the member has been removed.
+     */
     record PublishMember(Member member) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
@@ -243,7 +260,10 @@ public sealed interface Command {
         }
     }
 
-    /** The members that a cluster begins with, told by its first leader; void in a cluster that knows its members. */
+    /**
+     * Records the initial members, as proposed by the first leader. A no-op if the cluster already
+     * has a member list.
+     */
     record FoundCluster(List<Member> members) implements Command {
         public FoundCluster {
             members = List.copyOf(members);
@@ -256,9 +276,8 @@ public sealed interface Command {
     }
 
     /**
-     * A member that is to take part.
-     *
-     * @param maxLearners what the member that was asked allows
+     * Adds a member.
+     * @param maxLearners the learner limit of the member that received the request
      */
     record AddMember(Member member, int maxLearners) implements Command {
         @Override
@@ -285,7 +304,9 @@ public sealed interface Command {
         }
     }
 
-    /** A learner that is to be a voter. */
+    /**
+     * Promotes a learner to a voter.
+     */
     record PromoteMember(long id) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
@@ -293,7 +314,10 @@ public sealed interface Command {
         }
     }
 
-    /** The cluster goes on with this member alone, which votes: the others are removed. Void where it was removed itself. */
+    /**
+     * Removes all other members and leaves this one as the only voter. A no-op if it has been
+     * removed itself.
+     */
     record KeepOnlyMember(long id) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
@@ -309,7 +333,10 @@ public sealed interface Command {
         }
     }
 
-    /** The release that the cluster is to go back to; empty ends that, also where there is nothing to end. */
+    /**
+     * Sets the downgrade target. An empty target cancels the downgrade, and succeeds even if there
+     * is none.
+     */
     record SetDowngrade(Optional<ClusterVersion> target) implements Command {
         @Override
         public Outcome applyTo(StateTxn txn) {

@@ -17,10 +17,10 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller must be allowed for what it asks, with the ranges as they are executed (etcd: etcdserver/apply/auth.go).
- * The same questions are asked when a request comes in and, with the state of that moment, when its command is applied.
- *
- * <p>All answers: null for "allowed", else why not.
+ * Checks a caller's permissions for a request, using the ranges as they are executed (etcd:
+ * etcdserver/apply/auth.go). The checks run when the request arrives, and again at apply time
+ * against the state at that point.
+ * <p>Each check returns null if access is allowed, otherwise the error.
  */
 public final class CommandAccess {
     private final AuthState auth;
@@ -29,15 +29,16 @@ public final class CommandAccess {
     private final LongFunction<List<Key>> endsOfLease;
 
     /**
-     * @param keysOfLease what is attached to a lease; asked only where the caller could not touch all keys anyway
+     * @param keysOfLease the keys attached to a lease; queried only if the caller lacks access to
+     * the whole keyspace
      */
     public CommandAccess(AuthState auth, Caller caller, LongFunction<List<Key>> keysOfLease) {
         this(auth, caller, keysOfLease, lease -> List.of());
     }
 
     /**
-     * @param endsOfLease the first and the last of these keys, where they are found without the others: a lease may
-     *     have very many, and mostly these two tell enough
+     * @param endsOfLease the first and last attached key, found without a scan; a lease may have
+     * very many keys, and these two usually decide the check
      */
     CommandAccess(
             AuthState auth, Caller caller, LongFunction<List<Key>> keysOfLease, LongFunction<List<Key>> endsOfLease) {
@@ -47,7 +48,9 @@ public final class CommandAccess {
         this.endsOfLease = endsOfLease;
     }
 
-    /** Of what a caller asks for. */
+    /**
+     * Checks a command that a client requested.
+     */
     public @Nullable EtcdError refusalOfAsked(Command command) {
         if (command instanceof Command.Compact || command instanceof Command.Alarm) {
             return auth.refusalToAdminister(caller);
@@ -59,7 +62,9 @@ public final class CommandAccess {
         return refusal(command);
     }
 
-    /** Of any command: members compact, grant and raise alarms of their own accord. */
+    /**
+     * Checks any command. Members also propose compactions, grants and alarms themselves.
+     */
     public @Nullable EtcdError refusal(Command command) {
         if (command instanceof Command.Put put) {
             return refusal(put.request());
@@ -91,7 +96,8 @@ public final class CommandAccess {
         KeyRange key = KeyRange.ofKey(Key.of(put.getKey()));
         EtcdError refusal = auth.refusalToWrite(caller, key);
         if (refusal == null && put.getLease() != Lease.NONE) {
-            // Who could not end the lease's other keys must not put one beside them that ends with them.
+            // Attaching a key to a lease requires write permission on the lease's other keys, which
+            // expire with it.
             refusal = refusalToChangeLease(put.getLease());
         }
         return refusal == null && put.getPrevKv() ? auth.refusalToRead(caller, key) : refusal;
@@ -103,7 +109,9 @@ public final class CommandAccess {
         return refusal == null && delete.getPrevKv() ? auth.refusalToRead(caller, range) : refusal;
     }
 
-    /** All of it, whichever branch is taken: which one is taken would tell what cannot be read. */
+    /**
+     * Checks both branches, because the choice of branch could reveal unreadable data.
+     */
     public @Nullable EtcdError refusal(TxnRequest txn) {
         for (Compare compare : txn.getCompareList()) {
             EtcdError refusal =
@@ -133,7 +141,9 @@ public final class CommandAccess {
         return null;
     }
 
-    /** Renewed, revoked or added to: each needs all that is attached to be writable. */
+    /**
+     * Renewing, revoking or attaching to a lease requires write permission on all its keys.
+     */
     public @Nullable EtcdError refusalToChangeLease(long lease) {
         if (auth.refusalToAdminister(caller) == null) {
             return null;
@@ -164,7 +174,9 @@ public final class CommandAccess {
         return auth.refusalToWrite(caller, all) == null;
     }
 
-    /** To be told what is attached. */
+    /**
+     * Checks the permission to list a lease's keys.
+     */
     public @Nullable EtcdError refusalToSeeLease(long lease) {
         if (auth.refusalToAdminister(caller) == null) {
             return null;

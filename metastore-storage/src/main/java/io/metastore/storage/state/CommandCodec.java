@@ -22,11 +22,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Command ↔ log.proto; the only class that knows both. Writing builds no message around the client's request: its bytes
- * go behind a tag and a length.
+ * Converts between {@link Command} and log.proto. Encoding builds no wrapper message: the client's
+ * request is written directly after a tag and a length.
  */
 public final class CommandCodec {
-    /** What this release writes, and the only one it reads. */
+    /**
+     * The only log entry format that this release writes and reads.
+     */
     static final int FORMAT = 1;
 
     private static final int LENGTH_DELIMITED = 2;
@@ -43,7 +45,9 @@ public final class CommandCodec {
                     + CodedOutputStream.computeFixed64Size(LogEntry.SEQUENCE_FIELD_NUMBER, 0)
                     + CodedOutputStream.computeUInt32Size(LogEntry.FORMAT_FIELD_NUMBER, FORMAT);
 
-    /** A command as the log holds it: the number of its field, what is in there, and who asks for it. */
+    /**
+     * A command in its log form: field number, content and caller.
+     */
     private record Payload(
             int field, MessageLite message, @Nullable MessageLite caller) {
         Payload(int field, MessageLite message) {
@@ -67,7 +71,9 @@ public final class CommandCodec {
 
     private CommandCodec() {}
 
-    /** Bytes that the command takes in the log, besides its share of the entry. */
+    /**
+     * The encoded size of the command, excluding the per-entry overhead.
+     */
     public static int sizeOf(Command command) {
         return payloadOf(command).size();
     }
@@ -100,9 +106,9 @@ public final class CommandCodec {
     }
 
     /**
-     * Reads an entry. Byte fields share its array, which must not change any more; who keeps one for good keeps a copy.
-     *
-     * @throws UnreadableEntryException if there is anything in it that this release does not know
+     * Decodes an entry. Byte fields alias its array, which must not change afterwards; copy any
+     * field that is retained.
+     * @throws UnreadableEntryException if the entry contains anything unknown to this release
      */
     public static EntryCommands decode(ByteBuffer entry) {
         EntryCommands plain = decodePlain(entry);
@@ -110,8 +116,8 @@ public final class CommandCodec {
     }
 
     /**
-     * Reads what most entries are, puts and transactions while auth is off, without a message around each request. Null for all
-     * others, and for what is damaged.
+     * The fast path for the most common entries, puts and transactions with auth disabled. It
+     * builds no wrapper messages. Returns null for other or corrupt entries.
      */
     private static @Nullable EntryCommands decodePlain(ByteBuffer entry) {
         EntryOrigin origin = originOf(entry);
@@ -165,14 +171,14 @@ public final class CommandCodec {
                 commands.add(commandOf(command));
             }
         } catch (IllegalArgumentException noSuchCommand) {
-            throw new UnreadableEntryException("a command that no member makes", noSuchCommand);
+            throw new UnreadableEntryException("invalid command in log entry", noSuchCommand);
         }
         return new EntryCommands(parsed.getMemberId(), parsed.getSequence(), commands);
     }
 
     /**
-     * Who took the commands of an entry, and the number of the first, without reading more of it; null if it does not begin as
-     * entries do that {@link #encode} makes.
+     * Reads only the proposing member and the first sequence number. Returns null if the entry does
+     * not start like the output of {@link #encode}.
      */
     public static @Nullable EntryOrigin originOf(ByteBuffer entry) {
         int at = entry.position();
@@ -195,7 +201,7 @@ public final class CommandCodec {
             return LogEntry.parseFrom(inputOf(entry));
         } catch (IOException damaged) {
             throw new UnreadableEntryException(
-                    String.format(Locale.ROOT, "a log entry of %d bytes is no entry", entry.remaining()), damaged);
+                    String.format(Locale.ROOT, "cannot parse a log entry of %d bytes", entry.remaining()), damaged);
         }
     }
 
@@ -268,7 +274,7 @@ public final class CommandCodec {
         if (memberChange != 0) {
             return new Payload(memberChange, MemberChangeCodec.messageOf(command));
         }
-        throw new AssertionError("no place in the log for " + command.getClass());
+        throw new AssertionError("no log encoding for " + command.getClass());
     }
 
     private static io.metastore.api.log.Caller callerOf(Caller caller) {

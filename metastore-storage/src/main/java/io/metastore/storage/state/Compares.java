@@ -9,7 +9,9 @@ import io.metastore.storage.mvcc.ReadView;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Do the compares of a transaction hold? Any thread; the answer depends on the view alone. */
+/**
+ * Evaluates a transaction's compares. Thread-safe; the result depends only on the view.
+ */
 final class Compares {
 
     private Compares() {}
@@ -23,7 +25,9 @@ final class Compares {
         return true;
     }
 
-    /** It must hold for every key of its range. */
+    /**
+     * A compare must hold for every key in its range.
+     */
     private static boolean holds(Compare compare, ReadView view) {
         KeyRange range = KeyRange.fromRequest(compare.getKey(), compare.getRangeEnd());
         if (range.isSingleKey()) {
@@ -41,14 +45,16 @@ final class Compares {
         return any[0] ? all : holdsForNoKey(compare);
     }
 
-    /** A key that isn't there has zeros for its numbers, but no value: nothing can be said of that. */
+    /**
+     * A missing key has zero for its numeric fields, but no value, so a value compare fails.
+     */
     private static boolean holdsForNoKey(Compare compare) {
         return compare.getTarget() != CompareTarget.VALUE && resultHolds(compare, compareNumbers(compare, 0, 0, 0, 0));
     }
 
     private static boolean holds(Compare compare, Head head) {
         if (compare.getTarget() == CompareTarget.VALUE) {
-            // An operand of another kind than the target reads as empty.
+            // An operand whose type does not match the target is treated as empty.
             return resultHolds(compare, head.compareValue(compare.getValue()));
         }
         return resultHolds(
@@ -56,7 +62,10 @@ final class Compares {
                 compareNumbers(compare, head.version(), head.createRevision(), head.modRevision(), head.lease()));
     }
 
-    /** An operand of another kind than the target reads as 0, and a target nobody knows is taken for equal. */
+    /**
+     * An operand whose type does not match the target is treated as 0. An unknown target compares
+     * as equal.
+     */
     private static int compareNumbers(
             Compare compare, long version, long createRevision, long modRevision, long lease) {
         return switch (compare.getTarget()) {
@@ -68,7 +77,9 @@ final class Compares {
         };
     }
 
-    /** A relation nobody knows holds. */
+    /**
+     * An unknown operator evaluates to true.
+     */
     private static boolean resultHolds(Compare compare, int result) {
         CompareResult wanted = compare.getResult();
         return switch (wanted) {

@@ -9,41 +9,59 @@ import io.metastore.storage.mvcc.RangeSize;
 import java.util.List;
 
 /**
- * Has a member the memory to apply what a request deletes? All of it is one revision, and so one batch. One that is too
- * large would end every member, and again at each start, as it stays in the log: it has to be refused before it is proposed.
- *
- * <p>Any thread.
+ * Estimates whether a member has enough memory to apply a request's deletes, which form one
+ * revision and thus one batch. An oversized request must be rejected before it is proposed: once in
+ * the log it would crash every member, and again on each restart.
+ * <p>Thread-safe.
  */
 public final class DeletionBound {
-    /** Heap for a key and for each of its bytes: its versions and changes, and its part of the engine's batch twice. */
+    /**
+     * Heap cost per key and per key byte: its versions, its changes, and two copies of its share of
+     * the engine batch.
+     */
     private static final double KEY_HEAP = 700;
 
     private static final double KEY_BYTE_HEAP = 10;
 
-    /** That part: a record in history, the newest version, and the end of what attached the key to a lease. */
+    /**
+     * A key's share of the batch: a history record, the latest version, and the deletion of its
+     * lease attachment.
+     */
     private static final double KEY_BATCH = 90;
 
     private static final double KEY_BYTE_BATCH = 4;
 
-    /** The engine takes 2 GiB, and others may have a part in the batch. */
+    /**
+     * The engine's limit is 2 GiB, and other commands may share the batch.
+     */
     private static final double MAX_BATCH_BYTES = (2L << 30) - (64L << 20);
 
-    /** Versions that the answer tells are held as well, and their bytes for as much as an answer may hold. */
+    /**
+     * With prev_kv the previous versions are held too, and their bytes up to the response size
+     * limit.
+     */
     private static final double WITH_PREVIOUS = 1.5;
 
-    /** In shares: looking at what a transaction names takes an event loop's time. */
+    /**
+     * Estimation stops at this multiple of the limit, because it runs on an event loop.
+     */
     private static final double MAX_NAMED = 64;
 
     private final MvccStore store;
     private final double maxHeapBytes;
 
-    /** @param heapBytes to which the heap can grow */
+    /**
+     * @param heapBytes the maximum heap size
+     */
     public DeletionBound(MvccStore store, long heapBytes) {
         this.store = store;
         this.maxHeapBytes = 0.75 * heapBytes;
     }
 
-    /** What the request takes, about, of what a member can apply at once: above 1 it is too much. */
+    /**
+     * Estimates the fraction of the delete memory limit that the request needs. Above 1 it is too
+     * large.
+     */
     public double share(DeleteRangeRequest delete) {
         KeyRange range = KeyRange.fromRequest(delete.getKey(), delete.getRangeEnd());
         if (range.isSingleKey()) {
@@ -53,7 +71,9 @@ public final class DeletionBound {
         return delete.getPrevKv() ? WITH_PREVIOUS * share : share;
     }
 
-    /** The same of so many keys, whatever deletes them. */
+    /**
+     * The same estimate for deleting a given amount of keys.
+     */
     double share(RangeSize size) {
         double heap = KEY_HEAP * size.keys() + KEY_BYTE_HEAP * size.keyBytes();
         double batch = KEY_BATCH * size.keys() + KEY_BYTE_BATCH * size.keyBytes();
@@ -61,14 +81,17 @@ public final class DeletionBound {
     }
 
     /**
-     * Of the branch that takes more, whichever will run. Infinite, without a look at the rest, where all branches so far
-     * name very much more than fits: nested transactions may delete everything a hundred thousand times.
+     * The estimate for the more expensive branch. Returns infinity early if the branches seen so
+     * far greatly exceed the limit, because nested transactions can delete the whole keyspace a
+     * hundred thousand times.
      */
     public double share(TxnRequest txn) {
         return new Branches().share(txn);
     }
 
-    /** All of one request. */
+    /**
+     * Accumulates the branches of one request.
+     */
     private final class Branches {
         private double named;
 

@@ -3,10 +3,9 @@ package io.metastore.storage.state;
 import java.util.List;
 
 /**
- * The commands that share one entry of the log.
- *
- * @param memberId the member that took them and answers them
- * @param sequence that member's number of the first; the others follow it
+ * The commands in one log entry.
+ * @param memberId the member that received them and responds to their clients
+ * @param sequence that member's sequence number for the first command; the rest are consecutive
  */
 public record EntryCommands(long memberId, long sequence, List<Command> commands) {
     public EntryCommands {

@@ -1,9 +1,8 @@
 package io.metastore.storage.state;
 
 /**
- * Where an entry of the log comes from.
- *
- * @param memberId the member that took its commands and answers them
- * @param sequence that member's number of the first
+ * The origin of a log entry.
+ * @param memberId the member that received its commands and responds to their clients
+ * @param sequence that member's sequence number for the first command
  */
 public record EntryOrigin(long memberId, long sequence) {}

@@ -5,23 +5,28 @@ import io.metastore.storage.mvcc.DbSize;
 import io.metastore.storage.mvcc.RangeSize;
 
 /**
- * Has a member the memory to end a lease? All that is attached to it is deleted with it, in one revision; see {@link
- * DeletionBound}.
- *
- * <p>Any thread.
+ * Estimates whether a member has enough memory to revoke a lease, which deletes all its keys in one
+ * revision; see {@link DeletionBound}.
+ * <p>Thread-safe.
  */
 public final class LeaseBound {
-    /** So many can be deleted anywhere, and are soon counted. */
+    /**
+     * Any member can delete this many keys, and counting them is cheap.
+     */
     private static final long FEW_KEYS = 1000;
 
-    /** The account of the store's size has more than this for each key. */
+    /**
+     * A lower bound on each key's contribution to the tracked database size.
+     */
     private static final long LEAST_KEY_BYTES = 32;
 
     private final Lessor leases;
     private final DbSize size;
     private final DeletionBound deletions;
 
-    /** @param heapBytes to which the heap can grow */
+    /**
+     * @param heapBytes the maximum heap size
+     */
     public LeaseBound(StateMachine state, long heapBytes) {
         this.leases = state.leases();
         this.size = state.store().dbSize();
@@ -29,8 +34,9 @@ public final class LeaseBound {
     }
 
     /**
-     * Whether the lease has so many keys that {@link #isTooLarge} is to be asked. Looks at the lease only where not all keys
-     * there are could be deleted at once: it takes some ten microseconds, as much as all else that a revocation does here.
+     * Whether the lease has enough keys to need {@link #isTooLarge}. Skips the lookup if the whole
+     * keyspace could be deleted at once, because its tens of microseconds would double the local
+     * cost of a revoke.
      */
     public boolean hasManyKeys(long lease) {
         long bytes = size.inUse();
@@ -38,7 +44,10 @@ public final class LeaseBound {
         return !anyFits && leases.sizeOf(lease, FEW_KEYS + 1).keys() > FEW_KEYS;
     }
 
-    /** Whether its end must not be proposed. Counts all of its keys, which may be millions. */
+    /**
+     * Whether the lease is too large to propose its revocation. Counts all its keys, possibly
+     * millions.
+     */
     public boolean isTooLarge(long lease) {
         return deletions.share(leases.sizeOf(lease, Long.MAX_VALUE)) > 1;
     }

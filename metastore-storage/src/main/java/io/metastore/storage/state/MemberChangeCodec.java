@@ -11,7 +11,9 @@ import io.metastore.api.log.UpdateMember;
 import io.metastore.storage.cluster.Member;
 import org.jspecify.annotations.Nullable;
 
-/** Changes of the member list ↔ log.proto; the part of {@link CommandCodec} that is about them. */
+/**
+ * The part of {@link CommandCodec} that converts membership changes to and from log.proto.
+ */
 final class MemberChangeCodec {
 
     private MemberChangeCodec() {}
@@ -69,7 +71,7 @@ final class MemberChangeCodec {
         if (command instanceof Command.KeepOnlyMember keep) {
             return KeepOnlyMember.newBuilder().setId(keep.id()).build();
         }
-        throw new AssertionError("no change of the member list: " + command.getClass());
+        throw new AssertionError("not a membership change: " + command.getClass());
     }
 
     static boolean isKnown(LogCommand command) {

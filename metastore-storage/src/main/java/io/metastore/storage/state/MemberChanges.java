@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Changes of the member list, with the refusals that every member must reach alike (etcd: membership/cluster.go,
+ * Validates and applies membership changes deterministically (etcd: membership/cluster.go,
  * ValidateConfigurationChange). Apply thread.
  */
 final class MemberChanges {
@@ -41,7 +41,8 @@ final class MemberChanges {
 
     Outcome add(Member added, int maxLearners) {
         if (members.wasRemovedNow(added.id())) {
-            // Removed in the same second: an id is made of the URLs and of that.
+            // Removed within the same second: an ID is derived from the URLs and the time in
+            // seconds.
             return new Outcome.Rejected(EtcdError.MEMBER_NOT_FOUND);
         }
         if (members.findNow(added.id()).isPresent()) {

@@ -4,22 +4,23 @@ import io.metastore.api.EtcdError;
 import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 
-/** What applying a command led to. A rejection is agreed history too: every member rejects alike. */
+/**
+ * The result of applying a command. Rejections are deterministic too: every member rejects the same
+ * commands.
+ */
 public sealed interface Outcome {
 
     /**
-     * The answer.
-     *
+     * Returns the response.
      * @throws io.metastore.api.EtcdException if the command was rejected
-     * @throws ResponseTooLargeException if it took effect and cannot be answered
+     * @throws ResponseTooLargeException if it took effect but its response is too large
      */
     Applied orThrow();
 
     /**
      * The command took effect.
-     *
-     * @param revision of the store after the command, for the header of the answer
-     * @param body the answer behind its header
+     * @param revision the store's revision after the command, for the response header
+     * @param body the response without its header
      */
     record Applied(long revision, ResponseBody body) implements Outcome {
         @Override
@@ -28,7 +29,9 @@ public sealed interface Outcome {
         }
     }
 
-    /** The command took effect as on every member, but this one has no memory for the answer. */
+    /**
+     * The command took effect as on every member, but this one has no memory for the response.
+     */
     record Unanswered(ResponseTooLargeException why) implements Outcome {
         @Override
         public Applied orThrow() {

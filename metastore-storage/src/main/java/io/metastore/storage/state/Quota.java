@@ -3,9 +3,10 @@ package io.metastore.storage.state;
 import io.metastore.storage.mvcc.DbSize;
 
 /**
- * Is there space for a command? Any thread. It is asked twice, by the member that took the command only, as what it allows
- * is configuration: before proposing, where a no means an alarm and no proposal; and before applying, where the command is
- * executed all the same, but its client is told {@code NO_SPACE}.
+ * The space quota check. The quota is local configuration, so only the member that received a
+ * command checks it, twice. A failure before proposing raises the alarm and rejects the request.
+ * After a failure at apply time the command is still executed, but its client gets {@code
+ * NO_SPACE}. Thread-safe.
  */
 public final class Quota {
     private static final long DEFAULT_BYTES = 2L << 30;
@@ -13,13 +14,17 @@ public final class Quota {
     private final DbSize size;
     private final long bytes;
 
-    /** @param configuredBytes as etcd's flag has it: 0 is 2 GiB, less is no limit */
+    /**
+     * @param configuredBytes as in etcd's flag: 0 means 2 GiB, and a negative value means no limit
+     */
     public Quota(DbSize size, long configuredBytes) {
         this.size = size;
         this.bytes = configuredBytes == 0 ? DEFAULT_BYTES : configuredBytes;
     }
 
-    /** The limit in force; below 0 if there is none. */
+    /**
+     * The effective limit; negative if there is none.
+     */
     public long bytes() {
         return bytes;
     }

@@ -9,19 +9,21 @@ import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.mvcc.ReadView;
 
-/** Evaluates a transaction that only reads, past the log: compares and ranges all look at one published revision. */
+/**
+ * Evaluates a read-only transaction without the Raft log. All compares and ranges read one
+ * published revision.
+ */
 public final class ReadOnlyTxn {
 
     private ReadOnlyTxn() {}
 
     /**
-     * Any thread that may read the engine. Nothing is waited for: a barrier, if the transaction wants one, was passed
-     * before.
-     *
+     * Runs on any thread that may read the engine. For a linearizable transaction the caller must
+     * already have passed the read barrier.
      * @throws io.metastore.api.EtcdException COMPACTED or FUTURE_REVISION
      */
     public static Outcome.Applied evaluate(TxnRequest txn, MvccStore store) {
-        assert TxnKind.isReadOnly(txn) : "only the log may change the state";
+        assert TxnKind.isReadOnly(txn) : "write operation in a read-only transaction";
         return store.read(view -> evaluate(txn, view, store.compactedRevision()));
     }
 

@@ -5,7 +5,10 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import java.util.List;
 
-/** How many bytes a request counts for against the space quota: etcd's estimate, on which clients' alarms depend. */
+/**
+ * The bytes that a request is charged against the space quota. It is etcd's estimate, so that
+ * clients see alarms at the same point.
+ */
 final class SpaceCost {
     static final long LEASE = 64;
     private static final long KEY_OVERHEAD = 256;
@@ -16,7 +19,9 @@ final class SpaceCost {
         return KEY_OVERHEAD + put.getKey().size() + put.getValue().size();
     }
 
-    /** Of the dearer branch, whichever will run. */
+    /**
+     * The cost of the more expensive branch.
+     */
     static long of(TxnRequest txn) {
         return Math.max(of(txn.getSuccessList()), of(txn.getFailureList()));
     }

@@ -31,12 +31,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state: a batch of commands, one engine write, one publication. It is a function of the log alone: the
- * same entries give the same state and the same outcomes, however they are cut into batches and wherever a member was
- * stopped and started in between.
- *
- * <p>A batch is {@code apply* commit}. The apply thread alone calls these, {@link #saveTo} and {@link #loadFrom}; whatever
- * throws there leaves the batch in no defined state and must stop the member. Everyone may read.
+ * The replicated state machine. Each batch of commands becomes one engine write and is then
+ * published to readers. The same log entries always produce the same state and outcomes, regardless
+ * of batching and restarts.
+ * <p>A batch is {@code apply* commit}. Only the apply thread may call those methods, {@link
+ * #saveTo} and {@link #loadFrom}. An exception from them leaves the batch undefined and must stop
+ * the member. Any thread may read.
  */
 public final class StateMachine implements AutoCloseable {
     private static final int LARGE_BATCH_BYTES = 1 << 20;
@@ -50,7 +50,9 @@ public final class StateMachine implements AutoCloseable {
     private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger openBackups = new AtomicInteger();
     private final AtomicInteger defragmentations = new AtomicInteger();
-    /** Set when the account of the store's size proves wrong: then no backup relies on it any more. */
+    /**
+     * Set when the tracked database size proves wrong. Later backups then measure the size.
+     */
     private volatile boolean backupsMeasure;
 
     private volatile StateObserver observer = StateObserver.NONE;
@@ -77,7 +79,10 @@ public final class StateMachine implements AutoCloseable {
         this.applied = AppliedMark.read(engine);
     }
 
-    /** Finds the state that the engine holds. The engine stays the caller's to close, after this. */
+    /**
+     * Loads the state from the engine. The caller owns the engine and closes it after the state
+     * machine.
+     */
     public static StateMachine open(KvEngine engine, MvccConfig config) {
         return new StateMachine(engine, config);
     }
@@ -85,10 +90,10 @@ public final class StateMachine implements AutoCloseable {
     // Apply thread
 
     /**
-     * Applies a command into the open batch: later commands see it, nobody else does before {@link #commit}.
-     *
-     * @param index of the entry that carries the command
-     * @param term of that entry
+     * Applies a command to the open batch. Later commands see its changes immediately; readers see
+     * them after {@link #commit}.
+     * @param index the index of the command's log entry
+     * @param term the term of that entry
      */
     public Outcome apply(Command command, long index, long term) {
         batchOpen = true;
@@ -108,14 +113,16 @@ public final class StateMachine implements AutoCloseable {
         return outcome;
     }
 
-    /** Whether the open batch holds so much that it is better written before more is applied. */
+    /**
+     * Whether the open batch is large enough that it should be committed before applying more.
+     */
     public boolean isBatchLarge() {
         return writer.batch().bytes() > LARGE_BATCH_BYTES;
     }
 
     /**
-     * Writes the open batch together with the mark of its last entry, publishes it, and tells listeners. Without a command
-     * before it, it only moves the mark.
+     * Writes the open batch with its applied index, publishes it, and notifies listeners. For an
+     * empty batch it only advances the applied index.
      */
     public void commit(long index, long term) {
         AppliedMark mark = new AppliedMark(index, term);
@@ -134,8 +141,8 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Any thread, beside the apply thread: brings to disk what is applied by now, so that {@link #saveTo}, for which the
-     * commands wait, finds little left to write.
+     * Flushes applied state to disk, so that {@link #saveTo}, which blocks commands, has little
+     * left to write. May run concurrently with the apply thread.
      */
     public void prepareSave() {
         engine.flush();
@@ -147,7 +154,9 @@ public final class StateMachine implements AutoCloseable {
         engine.checkpoint(directory);
     }
 
-    /** Replaces the state by a copy that {@link #saveTo} has made. */
+    /**
+     * Replaces the state with a copy written by {@link #saveTo}.
+     */
     public void loadFrom(Path directory) {
         requireNoOpenBatch();
         store.restore(directory);
@@ -190,7 +199,9 @@ public final class StateMachine implements AutoCloseable {
         return auth;
     }
 
-    /** The space that quotas are about: it never shrinks but by {@link #defragment}. */
+    /**
+     * The size that the quota applies to. Only {@link #defragment} reduces it.
+     */
     public long dbSize() {
         return store.dbSize().allocated();
     }
@@ -201,24 +212,29 @@ public final class StateMachine implements AutoCloseable {
 
     /**
      * The space quota of this member.
-     *
-     * @param configuredBytes 0 for the default, less for none
+     * @param configuredBytes 0 for the default, negative for no limit
      */
     public Quota quota(long configuredBytes) {
         return new Quota(store.dbSize(), configuredBytes);
     }
 
-    /** From now on this one is told, instead of the one before. */
+    /**
+     * Replaces the observer.
+     */
     public void observe(StateObserver told) {
         observer = told;
     }
 
-    /** Before the first command, or on the apply thread. */
+    /**
+     * Adds a listener. Call it before the first command or on the apply thread.
+     */
     public void addListener(ChangeListener listener) {
         listeners.add(listener);
     }
 
-    /** Gives back what compaction has freed. Slow: for a thread that may wait. */
+    /**
+     * Reclaims the space freed by compaction. Slow and blocking.
+     */
     public void defragment() {
         long start = System.nanoTime();
         defragmentations.incrementAndGet();
@@ -257,9 +273,9 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * The state as it is now, in etcd's own form; the caller closes it. Slow: for a thread that may wait.
-     *
-     * @param storageVersion etcd's storage schema that the file says to follow
+     * Opens a backup of the current state in etcd's snapshot format. The caller closes it. Slow and
+     * blocking.
+     * @param storageVersion the etcd storage schema version to declare in the file
      */
     public Backup backup(String storageVersion) {
         long start = System.nanoTime();
@@ -275,18 +291,19 @@ public final class StateMachine implements AutoCloseable {
         return backup;
     }
 
-    /** Backups that are being read. */
+    /**
+     * The number of open backups.
+     */
     public int openBackups() {
         return openBackups.get();
     }
 
     /**
-     * Fills an empty engine with what a snapshot in etcd's form holds, as the state of a new cluster.
-     *
-     * @param members of that cluster
-     * @param bumpRevision how far the revision is moved on; above 0, all that there is counts as compacted
-     * @param index the entry of the raft log that is to count as the last applied one, and {@code term} its term
-     * @param progress told now and then how many bytes of keys and values have been read
+     * Restores an etcd-format snapshot into an empty engine, as the state of a new cluster.
+     * @param members the members of that cluster
+     * @param bumpRevision added to the revision; if positive, all history is marked compacted
+     * @param index the applied index to record, with {@code term} as its term
+     * @param progress periodically receives the number of key and value bytes read
      */
     public static void restore(
             KvEngine engine,
@@ -304,13 +321,17 @@ public final class StateMachine implements AutoCloseable {
         engine.flush();
     }
 
-    /** Stops the erasing of compacted history. After the apply thread has ended. */
+    /**
+     * Stops the background removal of compacted history. Call it after the apply thread has exited.
+     */
     @Override
     public void close() {
         store.close();
     }
 
-    /** As alarms stand with the open batch: an alarm holds for the very next command. */
+    /**
+     * Includes the open batch, because an alarm applies from the next command on.
+     */
     private Optional<EtcdError> refusalByAlarm(Command command) {
         if (alarms.noneActiveNow()) {
             return Optional.empty();
@@ -324,7 +345,9 @@ public final class StateMachine implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** What was asked for before auth was enabled has no caller, and is refused as from somebody without credentials. */
+    /**
+     * A command proposed before auth was enabled has no caller, and is rejected as unauthenticated.
+     */
     private @Nullable EtcdError refusalByAuth(Command command) {
         if (command instanceof Command.Asked asked) {
             return access(asked.caller()).refusalOfAsked(asked.command());

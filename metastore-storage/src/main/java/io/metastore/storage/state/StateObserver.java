@@ -1,6 +1,9 @@
 package io.metastore.storage.state;
 
-/** Told how long work on the whole state took, on the thread that did it. Must not block. */
+/**
+ * Receives the durations of operations on the whole state, on the thread that ran them. Must not
+ * block.
+ */
 public interface StateObserver {
     StateObserver NONE = new StateObserver() {
         @Override
@@ -18,11 +21,15 @@ public interface StateObserver {
 
     void hashed(long nanos);
 
-    /** The hash at one revision was found, or refused. */
+    /**
+     * A HashKV request completed or was rejected.
+     */
     void hashedRevision(long nanos);
 
     void defragmented(long nanos);
 
-    /** A backup was closed, read to its end or not. */
+    /**
+     * A backup was closed, whether or not it was fully read.
+     */
     void backedUp(long nanos);
 }

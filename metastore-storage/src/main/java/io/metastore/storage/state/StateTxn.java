@@ -38,10 +38,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command may touch while it is applied: keys, leases, users, alarms and members as they are with everything that went
- * before it in the open batch. Keeps keys and leases in step: whoever changes a key here changes what is attached.
- *
- * <p>Apply thread. Every change goes into the one open engine batch.
+ * The state that a command reads and writes: keys, leases, users, alarms and members, including
+ * earlier changes in the open batch. Key changes also update lease attachments.
+ * <p>Confined to the apply thread. All changes go into one engine batch.
  */
 public final class StateTxn {
     private final WriteTxn keys;
@@ -52,7 +51,7 @@ public final class StateTxn {
     private final AuthStore auth;
     private long index;
     private long term;
-    // Why the command under way cannot be answered, null as long as it can.
+    // Set if the current command's response is too large to build.
     private @Nullable ResponseTooLargeException unanswerable;
 
     StateTxn(WriteTxn keys, Lessor leases, AlarmStore alarms, MemberStore members, AuthStore auth) {
@@ -75,7 +74,9 @@ public final class StateTxn {
         keys.end();
     }
 
-    /** What the command changes from here on takes a revision of its own. */
+    /**
+     * Starts a new revision for the command's further changes.
+     */
     void nextRevision() {
         keys.end();
         keys.begin();
@@ -111,8 +112,8 @@ public final class StateTxn {
     }
 
     /**
-     * A part of the answer. Where this member has no memory for it the command goes on all the same: what changes must
-     * not depend on that.
+     * Builds part of the response. If this member lacks the memory, the command still proceeds,
+     * because state changes must be deterministic.
      */
     private ResponseBody answer(Supplier<ResponseBody> part) {
         if (unanswerable != null) {
@@ -128,7 +129,9 @@ public final class StateTxn {
 
     // Keys
 
-    /** Why the put cannot be done as things are; empty if it can. */
+    /**
+     * Returns the error that rejects the put in the current state, if any.
+     */
     Optional<EtcdError> refusal(PutRequest put) {
         if (put.getLease() != Lease.NONE && !leases.existsNow(put.getLease())) {
             return Optional.of(EtcdError.LEASE_NOT_FOUND);
@@ -139,14 +142,16 @@ public final class StateTxn {
                 : Optional.empty();
     }
 
-    /** What an operation of a transaction reads. */
+    /**
+     * Executes a range operation of a transaction.
+     */
     ResponseBody range(RangeRequest range) {
         return answer(() -> keys.range(RangeQuery.fromRequest(range)).body());
     }
 
     /**
-     * Does a put that nothing speaks against. Where it is to keep value or lease of a key which an earlier operation of
-     * the same transaction has deleted, there is nothing to keep.
+     * Executes a validated put. ignore_value and ignore_lease have nothing to keep if an earlier
+     * operation of the transaction deleted the key.
      */
     ResponseBody put(PutRequest put) {
         Key key = Key.of(put.getKey());
@@ -201,8 +206,8 @@ public final class StateTxn {
     }
 
     /**
-     * Also a key that says it is attached: one from an etcd's snapshot may say so of a lease that was gone by then, and
-     * whose id may have been granted again.
+     * Also attaches a key that already names the lease: a key from an etcd snapshot may name a
+     * revoked lease whose ID has since been granted again.
      */
     private void attach(long lease, Key key) {
         if (lease != Lease.NONE && leases.existsNow(lease)) {
@@ -239,7 +244,9 @@ public final class StateTxn {
                 .build());
     }
 
-    /** Ends a lease and deletes its keys, in key order and in one revision. */
+    /**
+     * Revokes a lease and deletes its keys, in key order and in one revision.
+     */
     void revoke(long id) {
         for (Key key : leases.keysNow(id)) {
             keys.deleteRange(KeyRange.ofKey(key), head -> detach(head.lease(), head.key()));
@@ -253,13 +260,17 @@ public final class StateTxn {
 
     // Auth
 
-    /** Null if it is done, else why it is not. */
+    /**
+     * Returns null on success, otherwise the error.
+     */
     @Nullable
     EtcdError changeAuth(AuthChange change) {
         return auth.apply(keys.batch(), change);
     }
 
-    /** Answers with the whole token. */
+    /**
+     * Responds with the complete token.
+     */
     Outcome logIn(String user, String token) {
         EtcdError refusal = auth.logIn(user, token, index);
         if (refusal != null) {
@@ -273,7 +284,9 @@ public final class StateTxn {
 
     // Cluster
 
-    /** Answers with the alarms asked for, or with the one that is now active or no longer is. */
+    /**
+     * Responds with the requested alarms, or with the alarm that was activated or deactivated.
+     */
     Outcome alarm(AlarmRequest request) {
         AlarmResponse.Builder response = AlarmResponse.newBuilder();
         AlarmMember alarm = AlarmMember.newBuilder()
@@ -292,7 +305,9 @@ public final class StateTxn {
         return applied(new BodyBuilder(1).raw(response.build().toByteArray()).build());
     }
 
-    /** A type nobody knows would be an alarm that nothing heeds. */
+    /**
+     * An alarm of an unknown type would have no effect.
+     */
     private static boolean isAlarm(AlarmType type) {
         return type == AlarmType.NOSPACE || type == AlarmType.CORRUPT;
     }

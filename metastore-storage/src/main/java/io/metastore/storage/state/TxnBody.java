@@ -7,7 +7,9 @@ import io.metastore.api.rpc.TxnResponse;
 import io.metastore.storage.mvcc.BodyBuilder;
 import io.metastore.storage.mvcc.ResponseBody;
 
-/** Puts a TxnResponse together behind its header, from the bodies of the operations' responses. */
+/**
+ * Assembles the body of a TxnResponse from its operations' response bodies.
+ */
 final class TxnBody {
     private static final int HEADER_FIELD = 1;
 
@@ -17,12 +19,16 @@ final class TxnBody {
         body = new BodyBuilder(2 * ops).bool(TxnResponse.SUCCEEDED_FIELD_NUMBER, succeeded);
     }
 
-    /** A response whose header has the revision and nothing else. */
+    /**
+     * Adds a response whose header has only the revision.
+     */
     void add(int kind, long revision, ResponseBody rest) {
         add(kind, CodedOutputStream.computeInt64Size(ResponseHeader.REVISION_FIELD_NUMBER, revision), revision, rest);
     }
 
-    /** The response of a nested transaction: its header is there, and empty. */
+    /**
+     * Adds a nested transaction's response, whose header is present but empty.
+     */
     void addTxn(ResponseBody rest) {
         add(ResponseOp.RESPONSE_TXN_FIELD_NUMBER, 0, 0, rest);
     }
@@ -31,7 +37,9 @@ final class TxnBody {
         return body.build();
     }
 
-    /** @param revision left out if it is 0, which no store's is */
+    /**
+     * @param revision omitted if 0, which is never a store's revision
+     */
     private void add(int kind, int headerSize, long revision, ResponseBody rest) {
         long responseSize = 1L + 1 + headerSize + rest.size();
         int kindSize = CodedOutputStream.computeTagSize(kind) + CodedOutputStream.computeUInt64SizeNoTag(responseSize);

@@ -11,17 +11,19 @@ import io.metastore.api.rpc.TxnRequest;
 import java.util.List;
 
 /**
- * Is a request of the key space well-formed? Asked before anything is proposed or read, by any thread; what depends on
- * the state is decided when the command is applied. The order of the checks is etcd's: the first that fails is the answer.
+ * Validates KV requests before they are proposed or read. Checks that depend on the state run at
+ * apply time. The checks follow etcd's order, and the first failure is returned. Thread-safe.
  */
 public final class TxnChecks {
     /**
-     * How deep transactions may nest, whatever number of operations is allowed. With etcd's default of 128 operations this
-     * never bites, as each level takes at least one.
+     * The maximum nesting depth, regardless of the operation limit. It has no effect with etcd's
+     * default of 128 operations, because each level uses at least one.
      */
     public static final int MAX_DEPTH = 128;
 
-    /** Levels of messages that a transaction of the greatest depth takes in any message that carries it. */
+    /**
+     * The protobuf nesting depth of the deepest transaction, including any enclosing message.
+     */
     static final int MAX_MESSAGE_DEPTH = 2 * MAX_DEPTH + 16;
 
     private TxnChecks() {}

@@ -10,8 +10,9 @@ import java.util.Iterator;
 import java.util.Optional;
 
 /**
- * Evaluates a transaction as part of the log: compares, then the whole chosen path is checked against the state before the
- * transaction, then its operations run, each seeing those before it. Nothing is changed unless all checks pass.
+ * Evaluates a transaction at apply time: compares, then the whole chosen path is checked against
+ * the state before the transaction, then its operations run, each seeing those before it. Nothing
+ * is changed unless all checks pass.
  */
 final class TxnEvaluator {
 
@@ -26,7 +27,9 @@ final class TxnEvaluator {
         return state.applied(run(branch, state));
     }
 
-    /** The first operation of the path that cannot be done, in their order. */
+    /**
+     * Returns the error of the first operation on the path that would fail.
+     */
     private static Optional<EtcdError> refusal(Branch branch, StateTxn state) {
         Iterator<Branch> nested = branch.nested().iterator();
         for (RequestOp op : branch.ops()) {
@@ -45,7 +48,10 @@ final class TxnEvaluator {
         return Optional.empty();
     }
 
-    /** Unlike a range outside of a transaction, one below 0 is not "now" but a revision, and can be compacted. */
+    /**
+     * Unlike in a standalone range, a negative revision does not mean the current one, and may
+     * count as compacted.
+     */
     static Optional<EtcdError> refusal(RangeRequest range, long currentRevision, long compactedRevision) {
         long revision = range.getRevision();
         if (revision > currentRevision) {
@@ -72,7 +78,7 @@ final class TxnEvaluator {
                     body.add(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER, state.revision(), delete);
                 }
                 case REQUEST_TXN -> body.addTxn(run(nested.next(), state));
-                case REQUEST_NOT_SET -> {} // refused before it was proposed
+                case REQUEST_NOT_SET -> {} // rejected before it was proposed
             }
         }
         return body.build();

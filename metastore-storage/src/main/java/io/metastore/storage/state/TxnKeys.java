@@ -15,10 +15,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The keys that a list of operations puts and the intervals it deletes, gathered to refuse a list that changes a key
- * twice. The rule is etcd's, to the letter: it looks at a level's own deletes first, then at its nested transactions in
- * their order, then at its own puts; so a put in a nested transaction does not collide with the delete of a later sibling,
- * but does with that of an earlier one.
+ * Collects the keys that a branch puts and the intervals that it deletes, to reject duplicate
+ * writes. It follows etcd's order exactly: a level's own deletes, then its nested transactions in
+ * order, then its own puts. A nested put therefore conflicts with an earlier sibling's delete, but
+ * not with a later sibling's.
  */
 final class TxnKeys {
     private final Set<Key> puts = new HashSet<>();
@@ -62,7 +62,7 @@ final class TxnKeys {
     private void addNested(TxnRequest txn) {
         TxnKeys success = of(txn.getSuccessList());
         TxnKeys failure = of(txn.getFailureList());
-        // Only one of the two lists will run, so that they may put the same key.
+        // Only one branch runs, so both may put the same key.
         List<Key> nested = new ArrayList<>(success.puts);
         for (Key key : failure.puts) {
             if (!success.puts.contains(key)) {
@@ -86,7 +86,7 @@ final class TxnKeys {
 
     /** A union of key intervals. */
     private static final class Intervals {
-        // From start to end, neither overlapping nor touching.
+        // Maps start to end. Intervals are disjoint and not adjacent.
         private final TreeMap<Key, Key> ends = new TreeMap<>();
 
         /**

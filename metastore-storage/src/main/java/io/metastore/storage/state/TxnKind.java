@@ -5,17 +5,25 @@ import io.metastore.api.rpc.TxnRequest;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Which way a transaction goes: through the log, or past it as a read. */
+/**
+ * Classifies a transaction as a write, which goes through the Raft log, or a read.
+ */
 public final class TxnKind {
 
     private TxnKind() {}
 
-    /** Nothing but ranges in either branch. A nested transaction goes through the log even if it only reads. */
+    /**
+     * Whether both branches contain only ranges. A nested transaction goes through the log even if
+     * it only reads.
+     */
     public static boolean isReadOnly(TxnRequest txn) {
         return all(txn, RequestOp::hasRequestRange);
     }
 
-    /** A read that needs no barrier: each range says so itself. One without any operation counts as saying so, as in etcd. */
+    /**
+     * Whether every range is serializable, so that no read barrier is needed. As in etcd, this is
+     * true of an empty transaction.
+     */
     public static boolean isSerializable(TxnRequest txn) {
         return all(txn, op -> op.hasRequestRange() && op.getRequestRange().getSerializable());
     }

@@ -1,8 +1,8 @@
 package io.metastore.storage.state;
 
 /**
- * A log entry says something this member does not understand: a newer release wrote it, or it is damaged. The member must
- * stop; to skip what others apply would make it different from them.
+ * A log entry cannot be decoded, because it is corrupt or from a newer release. The member must
+ * stop: skipping the entry would make it diverge from its peers.
  */
 public final class UnreadableEntryException extends RuntimeException {
     private static final long serialVersionUID = 1L;

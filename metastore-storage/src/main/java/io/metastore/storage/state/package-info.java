@@ -1,4 +1,6 @@
-/** The replicated state as a whole: commands in, outcomes out, one engine write per batch. */
+/**
+ * The replicated state machine, which applies committed commands with one engine write per batch.
+ */
 @NullMarked
 package io.metastore.storage.state;
 

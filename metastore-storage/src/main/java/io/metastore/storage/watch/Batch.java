@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one publication tells the lanes: all changes after {@code from} up to {@code to}. Without events it says that
- * these are only in the store.
+ * A published batch for the lanes: all changes after {@code from} up to {@code to}. Without events,
+ * it means that the changes must be read from the store.
  */
 record Batch(long from, long to, List<WatchEvent> events, int weight) {
 

@@ -69,7 +69,9 @@ final class CatchUp implements Runnable {
         this.executor = executor;
     }
 
-    /** Lane of the watcher: one request at a time for each watcher. */
+    /**
+     * Called on the watcher's lane. Each watcher has at most one pending request.
+     */
     void request(Watcher watcher, Lane lane) {
         incoming.add(new Request(watcher, lane, watcher.interest(), watcher.next()));
         schedule();

@@ -3,7 +3,10 @@ package io.metastore.storage.watch;
 import io.metastore.storage.mvcc.Change;
 import java.util.List;
 
-/** Told of what happened to the key space, on the apply thread, after readers can see it. Must not block or throw. */
+/**
+ * Notified of keyspace changes on the apply thread, after readers can see them. Must not block or
+ * throw.
+ */
 public interface ChangeListener {
 
     /**
@@ -14,6 +17,8 @@ public interface ChangeListener {
     /** History below this revision is no longer readable. */
     void compacted(long compactRevision);
 
-    /** The whole state was replaced by a snapshot; what lies between is only in the store. */
+    /**
+     * A snapshot replaced the state. The skipped changes are available only from the store.
+     */
     void reset();
 }

@@ -3,10 +3,9 @@ package io.metastore.storage.watch;
 import java.util.List;
 
 /**
- * What the catch-up thread found for one watcher.
- *
- * @param next where the watcher goes on once it took all blocks
- * @param compactRevision not 0 if the watcher wanted what is gone
+ * The catch-up result for one watcher.
+ * @param next the watcher's cursor after it has accepted all blocks
+ * @param compactRevision nonzero if the history that the watcher needs is compacted
  */
 record Delivery(Watcher watcher, List<EventBlock> blocks, long next, long compactRevision) {
 

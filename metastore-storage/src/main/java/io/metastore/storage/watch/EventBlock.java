@@ -9,12 +9,13 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The encoded events of some whole revisions, as they go into one response; shared by all watchers that get the same.
- *
- * <p>The bytes never change. The count of outboxes that hold the block belongs to one lane.
+ * The encoded events of whole revisions for one response, shared by all watchers that receive them.
+ * <p>The bytes are immutable. The reference count is confined to one lane.
  */
 final class EventBlock {
-    /** From so many readers on, one copy into one array is cheaper than many small writes by each. */
+    /**
+     * With this many readers, copying into one array is cheaper than many small writes per reader.
+     */
     private static final int READERS_WORTH_JOINING = 4;
 
     private final long firstRevision;
@@ -35,16 +36,19 @@ final class EventBlock {
     }
 
     /**
-     * Cuts events into blocks of at most {@code maxBytes}, never inside a revision: one revision alone may be larger.
-     * What is in a block is encoded when it is asked for: with previous values it may be much more than was changed.
-     *
-     * @param readers how many watchers will get the blocks
+     * Splits events into blocks of at most {@code maxBytes}. A revision is never split, so it may
+     * exceed the limit. Blocks are encoded lazily, because previous values can make them much
+     * larger than the changes.
+     * @param readers the number of watchers that will receive the blocks
      */
     static Iterator<EventBlock> cut(
             List<WatchEvent> events, boolean prevKv, WatchHistory history, int maxBytes, int readers) {
         return new Iterator<>() {
             private int start;
-            /** From {@code start} on, as far as it was needed to find the end of the block before. */
+            /**
+             * Events from {@code start} on that were already encoded to find the end of the
+             * previous block.
+             */
             private final List<byte[]> encoded = new ArrayList<>(1);
 
             @Override
@@ -125,7 +129,9 @@ final class EventBlock {
         return bytes;
     }
 
-    /** What the block costs in memory while it is held. */
+    /**
+     * The block's memory cost while it is held.
+     */
     int weight() {
         return joined == null ? bytes : 2 * bytes;
     }
@@ -141,12 +147,16 @@ final class EventBlock {
         }
     }
 
-    /** True for the first holder: now the block costs memory. */
+    /**
+     * Adds a reference. Returns true for the first, which is charged for the memory.
+     */
     boolean hold() {
         return holders++ == 0;
     }
 
-    /** True for the last holder: the block is free. */
+    /**
+     * Removes a reference. Returns true for the last.
+     */
     boolean release() {
         assert holders > 0;
         return --holders == 0;

@@ -49,7 +49,9 @@ final class EventCodec {
         return bytes;
     }
 
-    /** Of a deleted key only key and mod_revision are told. */
+    /**
+     * A delete event has only key and mod_revision.
+     */
     private static void writeDeletedKey(CodedOutputStream out, Change change) throws IOException {
         byte[] key = change.key().bytes();
         writeLengthPrefix(out, KEY_TAG, key.length);

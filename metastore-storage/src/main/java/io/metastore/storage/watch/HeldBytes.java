@@ -2,7 +2,9 @@ package io.metastore.storage.watch;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counts what all outboxes of the hub hold. Any thread. */
+/**
+ * Counts the bytes in all outboxes of the hub. Thread-safe.
+ */
 final class HeldBytes {
     private final long max;
     private final AtomicLong held = new AtomicLong();

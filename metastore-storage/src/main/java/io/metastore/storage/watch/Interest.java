@@ -4,8 +4,8 @@ import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.KeyRange;
 
 /**
- * What a watcher wants to be told. Watchers with equal interest get the same events, so these are made once for all of
- * them.
+ * A watcher's range and options. Watchers with equal interest receive the same events, which are
+ * built once for all.
  */
 record Interest(KeyRange range, boolean puts, boolean deletes, boolean prevKv) {
 

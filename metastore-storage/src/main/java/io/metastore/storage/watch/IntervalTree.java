@@ -8,10 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by key range, found by a key that the range contains. One thread.
- *
- * <p>A treap ordered by start, then end; each node knows the greatest end below it, so that a search leaves out what ends
- * before the key.
+ * Maps key ranges to values and finds the ranges that contain a key. Not thread-safe.
+ * <p>A treap ordered by start, then end. Each node stores the maximum end in its subtree, so a
+ * search skips subtrees that end before the key.
  */
 final class IntervalTree<V> {
 
@@ -25,7 +24,9 @@ final class IntervalTree<V> {
 
         @Nullable
         Node<V> right;
-        /** Null: without end. */
+        /**
+         * Null means unbounded.
+         */
         @Nullable
         Key maxEnd;
 
@@ -49,14 +50,18 @@ final class IntervalTree<V> {
     }
 
     private @Nullable Node<V> root;
-    /** Not known to who chooses the ranges, who could else make a list of the tree. */
+    /**
+     * Random, so that clients cannot choose ranges that degenerate the tree into a list.
+     */
     private int seed = ThreadLocalRandom.current().nextInt() | 1;
 
     boolean isEmpty() {
         return root == null;
     }
 
-    /** The value of exactly this range, made if absent. */
+    /**
+     * Returns the value of exactly this range, creating it if absent.
+     */
     V computeIfAbsent(KeyRange range, Supplier<V> make) {
         Node<V> found = find(range);
         if (found != null) {

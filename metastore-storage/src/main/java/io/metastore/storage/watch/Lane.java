@@ -13,18 +13,19 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * All watch work of one event loop: its streams, their watchers, and the index that finds them.
- *
- * <p>The apply thread only puts batches into the inbox and asks for one turn of the lane; everything else happens in
- * such turns, so nothing here is locked and a watcher changes state at one place in the order of batches.
- *
- * <p>{@code revision} is what the lane has looked at. A synced watcher was given everything up to it, or had not started
- * yet. A batch that does not begin where the lane ended reveals a gap: what the inbox had no room for, or a snapshot. A
- * gap makes every watcher that may need something of it read history.
+ * The watch state of one event loop: its streams, their watchers and the watcher index.
+ * <p>The apply thread only adds batches to the inbox and schedules a task. Everything else runs in
+ * the lane's tasks, so no locks are needed and watcher state changes are ordered with the batches.
+ * <p>{@code revision} is the last revision processed. A synced watcher has received everything up
+ * to it, or starts later. A batch that does not start there indicates a gap, caused by inbox
+ * overflow or a snapshot install. Every watcher that may be affected then catches up from history.
  */
 final class Lane implements Runnable {
     private static final int MAX_BATCHES_PER_TURN = 64;
-    /** Events times watches; what matches is offered when it is more: it has to fit the heap. */
+    /**
+     * Bounds events times watches. Above it, pending matches are offered early so that they fit the
+     * heap.
+     */
     private static final int MAX_MATCHES = 1_000_000;
 
     private final WatchHub hub;
@@ -57,8 +58,8 @@ final class Lane implements Runnable {
     }
 
     /**
-     * The hub posts from now on. What was published before its first post is only in the store, so the revision is read
-     * after the hub knows this lane.
+     * Reads the starting revision. This must follow registration with the hub, because batches
+     * published before that are only in the store.
      */
     void start() {
         revision = history.currentRevision();
@@ -84,9 +85,8 @@ final class Lane implements Runnable {
     }
 
     /**
-     * Catch-up thread.
-     *
-     * @param taken told when the lane has them, or never will
+     * Called by the catch-up thread.
+     * @param taken runs when the lane has processed or discarded the deliveries
      */
     void deliver(List<Delivery> deliveries, Runnable taken) {
         boolean accepted = execute(() -> {
@@ -100,7 +100,9 @@ final class Lane implements Runnable {
         }
     }
 
-    /** False if the event loop is gone, and its streams with it. */
+    /**
+     * Returns false if the event loop has shut down, which also closed its streams.
+     */
     private boolean execute(Runnable task) {
         try {
             executor.execute(task);
@@ -110,7 +112,7 @@ final class Lane implements Runnable {
         }
     }
 
-    // ---- turns
+    // ---- lane tasks
 
     @Override
     public void run() {
@@ -120,7 +122,9 @@ final class Lane implements Runnable {
         }
     }
 
-    /** Looks at everything that was posted so far. */
+    /**
+     * Processes all posted batches.
+     */
     void takeInbox() {
         boolean lost = overflowed.getAndSet(false);
         for (int i = 0; i < MAX_BATCHES_PER_TURN; i++) {
@@ -174,7 +178,9 @@ final class Lane implements Runnable {
         recent.add(batch);
     }
 
-    /** What lies between is only in the store. */
+    /**
+     * Skips a gap whose changes are only in the store.
+     */
     private void skipTo(long newRevision) {
         assert matchedGroups.isEmpty();
         recent.clear();
@@ -216,7 +222,7 @@ final class Lane implements Runnable {
             }
         }
         Iterator<EventBlock> blocks = EventBlock.cut(events, prevKv, history, config.maxReplyBytes(), group.size());
-        // What nobody takes any more is not even encoded.
+        // Stop encoding once no watcher accepts more.
         boolean taken = true;
         while (taken && blocks.hasNext()) {
             EventBlock block = blocks.next();
@@ -241,9 +247,8 @@ final class Lane implements Runnable {
     }
 
     /**
-     * Hands the blocks to the watcher's stream until that refuses one.
-     *
-     * @param covered what the last block covers, if more than its own events
+     * Offers blocks to the watcher's stream until it rejects one.
+     * @param covered the revision that the last block covers, if beyond its own events
      */
     private long offer(Watcher watcher, Iterator<EventBlock> blocks, long covered) {
         long told = 0;
@@ -258,7 +263,9 @@ final class Lane implements Runnable {
         return told;
     }
 
-    /** Where the stream refuses, the watcher waits with its cursor there. */
+    /**
+     * If the stream rejects the block, the watcher waits with its cursor at that block.
+     */
     private boolean offer(Watcher watcher, EventBlock block, long header) {
         StreamWatches stream = watcher.stream();
         if (stream.offer(watcher, block, header)) {
@@ -293,7 +300,9 @@ final class Lane implements Runnable {
 
     // ---- watchers
 
-    /** Decides by its cursor where a watcher that is in no group belongs. */
+    /**
+     * Assigns an ungrouped watcher its state according to its cursor.
+     */
     void settle(Watcher watcher) {
         if (watcher.next() > revision) {
             join(watcher);
@@ -341,7 +350,9 @@ final class Lane implements Runnable {
         }
     }
 
-    /** What the lane has looked at. */
+    /**
+     * The last revision that the lane has processed.
+     */
     long revision() {
         return revision;
     }
@@ -352,15 +363,19 @@ final class Lane implements Runnable {
         touched.add(stream);
     }
 
-    /** What this turn put into outboxes goes out now. */
+    /**
+     * Sends the responses that this task added to outboxes.
+     */
     void flush() {
-        for (int i = 0; i < touched.size(); i++) { // draining may touch again
+        for (int i = 0; i < touched.size(); i++) { // draining may add to the list
             touched.get(i).drainTouched();
         }
         touched.clear();
     }
 
-    /** The stream is asked to answer once the lane has looked at everything up to this revision. */
+    /**
+     * Defers the stream's progress response until the lane has processed the required revision.
+     */
     void awaitProgress(StreamWatches stream) {
         awaitingProgress.add(stream);
     }

@@ -4,13 +4,17 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for one client, in order. Events are refused when too many bytes wait already; a block that several watchers
- * of the stream get is counted once, as it is there once. Lane only.
+ * The queue of pending responses for one stream. It rejects events above a byte limit. A block
+ * shared by several of the stream's watchers is stored and counted once. Confined to the lane.
  */
 final class Outbox {
-    /** What a response costs beside its events. */
+    /**
+     * The memory cost of a response, excluding its events.
+     */
     private static final int REPLY_BYTES = 96;
-    /** So many answers to requests may wait before no more requests should be read. */
+    /**
+     * Reading requests pauses when this many control responses are pending.
+     */
     private static final int MAX_ANSWERS = 1_000;
 
     private final int maxBytes;
@@ -26,7 +30,9 @@ final class Outbox {
         this.held = held;
     }
 
-    /** Takes the events or refuses; a single response always finds room in an empty outbox. */
+    /**
+     * Queues an event response, or returns false. An empty outbox accepts a response of any size.
+     */
     boolean offer(WatchReply reply, Watcher watcher, EventBlock block) {
         boolean shared = isLast(block);
         long cost = shared ? REPLY_BYTES : (long) REPLY_BYTES + block.bytes();
@@ -54,7 +60,9 @@ final class Outbox {
         return last != null && last.block() == block;
     }
 
-    /** Answers to requests, and progress: small, and bounded by who asks for them. */
+    /**
+     * Queues a control or progress response. These are small, and the callers limit their number.
+     */
     void answer(WatchReply reply) {
         replies.addLast(reply);
         bytes += REPLY_BYTES;
@@ -93,12 +101,16 @@ final class Outbox {
         return answers < MAX_ANSWERS;
     }
 
-    /** Is it worth reading history for watchers of this stream? */
+    /**
+     * Whether there is enough space to resume catch-up for this stream.
+     */
     boolean isHalfEmpty() {
         return replies.isEmpty() || (bytes <= maxBytes / 2 && held.hasRoom());
     }
 
-    /** Is it worth reading history for this watcher? */
+    /**
+     * Whether there is enough space to resume catch-up for this watcher.
+     */
     boolean hasRoomFor(Watcher watcher) {
         return isHalfEmpty() && watcher.pendingBytes() <= maxWatcherBytes / 2;
     }
@@ -107,7 +119,9 @@ final class Outbox {
         return bytes;
     }
 
-    /** Returns how many events are gone with what was here. */
+    /**
+     * Empties the outbox and returns the number of discarded events.
+     */
     long clear() {
         long events = 0;
         for (WatchReply reply = poll(); reply != null; reply = poll()) {

@@ -6,11 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last batches of a lane, without holes: the last step of a watcher that catches up. Without them it would always be
- * one batch late while writes go on. Lane only.
+ * A lane's most recent batches, without gaps, for the last step of catch-up. Without them a watcher
+ * would stay one batch behind under continuous writes. Confined to the lane.
  */
 final class RecentBatches {
-    /** More than this is looked through by the catch-up thread, not on the lane. */
+    /**
+     * Larger backlogs are scanned by the catch-up thread instead of the lane.
+     */
     private static final int MAX_EVENTS = 1024;
 
     private final int maxBytes;
@@ -18,7 +20,9 @@ final class RecentBatches {
     private long bytes;
     private int events;
 
-    /** Watchers of one interest mostly come in a row and from the same revision. */
+    /**
+     * Consecutive watchers usually have the same interest and start revision.
+     */
     private @Nullable Interest lastInterest;
 
     private long lastFrom;
@@ -48,7 +52,9 @@ final class RecentBatches {
         lastInterest = null;
     }
 
-    /** Are all changes from this revision on here? */
+    /**
+     * Whether all changes from this revision on are retained.
+     */
     boolean reachBackTo(long revision) {
         Batch oldest = batches.peekFirst();
         return oldest != null && oldest.from() < revision;

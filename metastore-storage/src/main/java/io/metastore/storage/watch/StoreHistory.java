@@ -7,7 +7,9 @@ import io.metastore.storage.mvcc.MvccStore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The history of a real store. */
+/**
+ * Adapts the MVCC store to {@link WatchHistory}.
+ */
 record StoreHistory(MvccStore store) implements WatchHistory {
 
     @Override

@@ -13,12 +13,14 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of one stream: their ids, what the client asks of them, and what waits for the client.
- *
- * <p>Everything is called on the stream's lane. Answers and events leave in one order, through the {@link Outbox}.
+ * The watches of one stream: their IDs, request handling and pending responses.
+ * <p>Confined to the stream's lane. Control responses and events are sent in order through one
+ * {@link Outbox}.
  */
 public final class StreamWatches {
-    /** An empty key is understood as the smallest one. */
+    /**
+     * An empty key is treated as the smallest key.
+     */
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
     private final WatchHub hub;
@@ -31,7 +33,7 @@ public final class StreamWatches {
     private final Map<Long, Watcher> watchers = new HashMap<>();
     private final Outbox outbox;
     private List<Watcher> waiting = new ArrayList<>();
-    // To be told the periodic progress, as the client takes it.
+    // Watchers due for a progress notification, which is sent as the client reads.
     private final Queue<Watcher> quiet = new ArrayDeque<>();
     private long nextId;
     private int unsynced;
@@ -57,7 +59,7 @@ public final class StreamWatches {
         this.outbox = new Outbox(config, held);
     }
 
-    // ---- what the client asks
+    // ---- client requests
 
     public void create(WatchCreateRequest request) {
         if (closed) {
@@ -129,7 +131,10 @@ public final class StreamWatches {
         return nextId++;
     }
 
-    /** An unknown id is ignored. What waits for the client already is still sent, before the answer. */
+    /**
+     * Cancels a watch, ignoring unknown IDs. Queued events are still sent before the cancel
+     * response.
+     */
     public void cancel(long watchId) {
         Watcher watcher = watchers.remove(watchId);
         if (watcher == null) {
@@ -140,7 +145,10 @@ public final class StreamWatches {
         lane.flush();
     }
 
-    /** Permissions have changed: ends the watches whose range the stream may no longer see, and says why. */
+    /**
+     * After a permission change, cancels the watches that are no longer allowed and sends the
+     * reason.
+     */
     public void recheck() {
         if (closed) {
             return;
@@ -156,7 +164,10 @@ public final class StreamWatches {
         lane.flush();
     }
 
-    /** Answered if every watch of the stream has been told everything up to now; else forgotten. */
+    /**
+     * Sends a progress response if all of the stream's watches are synced. Otherwise the request is
+     * dropped.
+     */
     public void requestProgress() {
         if (closed || watchers.isEmpty()) {
             return;
@@ -170,8 +181,9 @@ public final class StreamWatches {
     }
 
     /**
-     * A batch that readers can see already may still be on its way to the lane: without it the answer would be older than
-     * what the client may have read. False until then.
+     * Returns false until the lane has caught up. A batch may be visible to readers before it
+     * reaches the lane, and the progress revision must not be older than one that the client has
+     * read.
      */
     boolean answerProgressIfProven() {
         if (lane.revision() < progressRevision && !closed) {
@@ -184,7 +196,7 @@ public final class StreamWatches {
             behind |= lane.revision() < watcher.next() - 1;
         }
         if (proven && behind) {
-            return false; // one that read history was told more than the lane has looked at
+            return false; // catch-up took a watcher past the lane's revision
         }
         for (; progressRequests > 0; progressRequests--) {
             if (proven) {
@@ -194,13 +206,15 @@ public final class StreamWatches {
         return true;
     }
 
-    /** The client's periodic progress is due: for watches that were told nothing since the last time. */
+    /**
+     * Sends periodic progress notifications to the watches that were idle since the last tick.
+     */
     public void progressTick() {
         if (closed) {
             return;
         }
         lane.takeInbox();
-        if (quiet.isEmpty()) { // else the client has yet to take what was due the last time
+        if (quiet.isEmpty()) { // otherwise the previous tick's notifications are still pending
             for (Watcher watcher : watchers.values()) {
                 if (watcher.wantsProgress() && !watcher.takeTold() && watcher.pendingBytes() == 0) {
                     quiet.add(watcher);
@@ -211,11 +225,13 @@ public final class StreamWatches {
         lane.flush();
     }
 
-    /** As many as there is room for; the others once these are written. */
+    /**
+     * Queues as many progress notifications as fit. The rest follow once those are written.
+     */
     private void tellQuiet() {
         while (!quiet.isEmpty() && outbox.acceptsAnswers()) {
             Watcher watcher = quiet.remove();
-            // Since its progress was due it may have read history, beyond what the lane has looked at.
+            // Since the tick, catch-up may have taken the watcher past the lane's revision.
             long current = Math.max(lane.revision(), watcher.next() - 1);
             if (watcher.isSynced() && current >= watcher.askedStart()) {
                 answer(WatchReply.progress(watcher.id(), current));
@@ -223,12 +239,16 @@ public final class StreamWatches {
         }
     }
 
-    /** False while so many answers wait for the client that its next request should not be read. */
+    /**
+     * False while so many responses are pending that the next request should not be read.
+     */
     public boolean acceptsRequests() {
         return outbox.acceptsAnswers();
     }
 
-    /** The stream is over: everything is freed, nothing is written any more. */
+    /**
+     * Releases all resources of the stream. Nothing is written afterwards.
+     */
     public void close() {
         if (closed) {
             return;
@@ -248,7 +268,7 @@ public final class StreamWatches {
         hub.giveWatch();
     }
 
-    // ---- what the lane does
+    // ---- called by the lane
 
     void compacted(Watcher watcher, long compactRevision) {
         watcher.moveTo(Watcher.State.COMPACTED);
@@ -279,7 +299,9 @@ public final class StreamWatches {
         countUnsynced(unsynced(to) - unsynced(from));
     }
 
-    /** A watcher that a compaction ended counts: the client was not told everything. */
+    /**
+     * A watcher cancelled by compaction counts as unsynced, because its client missed events.
+     */
     private static int unsynced(Watcher.State state) {
         return switch (state) {
             case READING, WAITING, COMPACTED -> 1;
@@ -309,9 +331,11 @@ public final class StreamWatches {
         writeWhileReady();
     }
 
-    // ---- towards the client
+    // ---- sending
 
-    /** The client's side can take more. */
+    /**
+     * Sends pending responses. Call it when the transport becomes ready.
+     */
     public void drain() {
         if (!closed) {
             writeWhileReady();
@@ -349,7 +373,10 @@ public final class StreamWatches {
         }
     }
 
-    /** Only after something was written: a watcher whose next revision does not fit would read it again and again. */
+    /**
+     * Call only after a write. Otherwise a watcher whose next revision does not fit would reread it
+     * repeatedly.
+     */
     private void letWaitingGoOn() {
         List<Watcher> all = waiting;
         waiting = new ArrayList<>();
@@ -360,7 +387,9 @@ public final class StreamWatches {
         }
     }
 
-    /** Bytes that wait for the client. */
+    /**
+     * The bytes queued for the client.
+     */
     long pendingBytes() {
         return outbox.bytes();
     }

@@ -2,14 +2,14 @@ package io.metastore.storage.watch;
 
 /**
  * The limits of the watch hub.
- *
- * @param maxWatches in the whole member; one stream may have them all, as clients put all of a process on one
- * @param maxWatcherBytes events of one watcher that may wait for its client; one revision alone may be larger
- * @param maxStreamBytes events of one stream that may wait for its client
- * @param maxHeldBytes events of all streams that may wait for clients
+ * @param maxWatches per member; one stream may use all, because clients multiplex a process's
+ * watches on one stream
+ * @param maxWatcherBytes queued events per watcher; a single revision may exceed it
+ * @param maxStreamBytes queued events per stream
+ * @param maxHeldBytes queued events across all streams
  * @param maxReplyBytes events in one response that covers several revisions
- * @param maxInboxBytes published changes that may wait for an event loop
- * @param maxRecentBytes published changes that an event loop keeps at hand for watchers that are a little behind
+ * @param maxInboxBytes published changes queued for an event loop
+ * @param maxRecentBytes published changes that an event loop retains for slightly lagging watchers
  */
 public record WatchConfig(
         int maxWatches,

@@ -6,21 +6,25 @@ import java.lang.ref.WeakReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change as watchers see it: encoded at most twice, without and with the previous value, however many of them want
- * it. With a long previous value it is kept only while somebody is to get it.
- *
- * <p>Any thread. Two threads that come first at the same time may both encode; the bytes are the same.
+ * A change as a watch event. It caches two encodings for all watchers: with and without the
+ * previous value. An encoding with a large previous value is kept only while a recipient needs it.
+ * <p>Thread-safe. Racing threads may both encode, with identical results.
  */
 final class WatchEvent {
-    /** Rough cost of a change beside its key and value. */
+    /**
+     * The approximate size of a change, excluding key and value.
+     */
     private static final int OVERHEAD_BYTES = 96;
-    /** With a longer previous value only who waits for it keeps it: events stay at hand long after they were told. */
+    /**
+     * With a larger previous value only pending recipients retain the encoding, because events are
+     * kept long after delivery.
+     */
     private static final int MAX_KEPT_PREVIOUS_BYTES = 16 << 10;
 
     private final Change change;
     private volatile byte @Nullable [] plain;
     private volatile byte @Nullable [] withPrevious;
-    // In place of it where the previous value is long.
+    // Used instead if the previous value is large.
     private volatile @Nullable Reference<byte[]> withLongPrevious;
 
     WatchEvent(Change change) {
@@ -56,7 +60,7 @@ final class WatchEvent {
 
     private byte[] encodedWithPrevious(WatchHistory history) {
         if (revision() <= history.compactedRevision()) {
-            return encodedPlain(); // what was encoded before the compaction no longer counts
+            return encodedPlain(); // an encoding cached before the compaction is stale
         }
         Reference<byte[]> waiting = withLongPrevious;
         byte[] bytes = waiting == null ? withPrevious : waiting.get();

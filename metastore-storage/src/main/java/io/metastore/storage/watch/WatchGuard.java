@@ -9,16 +9,22 @@ public interface WatchGuard {
     /** For members without access control. */
     WatchGuard OPEN = range -> null;
 
-    /** Null if allowed, else the cancel reason that the client is told. */
+    /**
+     * Returns null if allowed, otherwise the cancel reason for the client.
+     */
     @Nullable
     String refusal(KeyRange range);
 
-    /** Whether the stream came without saying whose it is, and has to say so from now on. */
+    /**
+     * Whether the stream was opened without credentials and now needs them.
+     */
     default boolean needsLogin() {
         return false;
     }
 
-    /** Null if a watch that was once allowed still is, else the cancel reason. */
+    /**
+     * Rechecks an existing watch. Returns null if it is still allowed, otherwise the cancel reason.
+     */
     default @Nullable String lost(KeyRange range) {
         return null;
     }

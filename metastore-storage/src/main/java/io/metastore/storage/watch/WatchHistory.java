@@ -7,7 +7,9 @@ import io.metastore.storage.mvcc.MvccStore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What the hub reads of the store; any thread. */
+/**
+ * The watch hub's view of the store. Thread-safe.
+ */
 public interface WatchHistory {
 
     static WatchHistory of(MvccStore store) {
@@ -21,10 +23,10 @@ public interface WatchHistory {
     long compactedRevision();
 
     /**
-     * Visits the changes of whole revisions, in order, from {@code fromRevision} up to {@code toRevision} or until
-     * {@code maxRevisions} revisions were visited. What the visitor throws ends the reading.
-     *
-     * @return the revision to go on from
+     * Visits the changes of whole revisions, in order, from {@code fromRevision} up to {@code
+     * toRevision} or until {@code maxRevisions} revisions were visited. An exception from the
+     * visitor aborts the scan.
+     * @return the revision to continue from
      * @throws CompactedException if {@code fromRevision} lies below the compact revision
      */
     long changes(long fromRevision, long toRevision, int maxRevisions, Consumer<Change> visitor)

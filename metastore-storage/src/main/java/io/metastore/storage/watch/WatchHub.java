@@ -16,25 +16,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All watchers of a member: told of each published batch by the apply thread, asked by streams on their lanes.
- *
- * <p>How nothing gets lost or comes twice. History in the store is the truth, what the apply thread tells is a shortcut.
- * Each watcher has a cursor, the first revision that it was not given yet; each {@link Lane} has a revision, up to which
- * it looked at batches. Both belong to the lane and change only in its turns. A watcher whose cursor is above the lane's
- * revision is synced: it sits in the lane's index and gets what the following batches have for it. Any other watcher is
- * not in the index: it reads history from its cursor ({@link CatchUp}), is handed slices in turns of the lane, and joins
- * the index in the very turn in which its cursor has passed the lane's revision. The cursor says what is due, so it does
- * not matter how far the store was ahead of the lane when a slice was read: batches at or below the cursor are passed by.
- *
- * <p>A stream takes events into a bounded outbox or refuses. A refused watcher leaves the index with its cursor at the
- * first revision that was refused, and reads history once the client took what waits. So nobody waits for a slow client,
- * nothing is dropped, and what is held for it is bounded.
- *
- * <p>Each event is encoded once. Watchers of one lane with equal range, filters and prev_kv share the block of events
- * that a batch has for them; for each of them only a small object is made.
- *
- * <p>No locks but the lane table's. Threads: {@code published}, {@code compacted} and {@code reset} on the apply thread,
- * {@code open} and everything of {@link StreamWatches} on the stream's lane.
+ * Dispatches published batches from the apply thread to all watchers of a member. Each stream works
+ * on its lane, a serial executor.
+ * <p>Every event is delivered exactly once. The store's history is the source of truth, and live
+ * batches are an optimization. Each watcher has a cursor, the first revision that it has not
+ * received, and each {@link Lane} tracks the last revision that it processed. Both are confined to
+ * the lane. A watcher whose cursor is above the lane's revision is synced: it is in the lane's
+ * index and receives live batches. An unsynced watcher reads slices of history from its cursor
+ * ({@link CatchUp}), and joins the index in the same lane task in which its cursor passes the
+ * lane's revision. A slice may be ahead of the lane, because the watcher skips revisions that its
+ * cursor has passed.
+ * <p>Each stream has a bounded outbox. If it rejects events, the watcher leaves the index with its
+ * cursor at the first rejected revision, and catches up once the client has read the backlog. A
+ * slow client therefore blocks nobody, loses no events and uses bounded memory.
+ * <p>Each event is encoded once. Watchers on one lane with equal range, filters and prev_kv share a
+ * batch's event block, and need only one small allocation each.
+ * <p>Only the lane table is locked. Call {@code published}, {@code compacted} and {@code reset} on
+ * the apply thread, and {@code open} and all {@link StreamWatches} methods on the stream's lane.
  */
 public final class WatchHub implements ChangeListener, AutoCloseable {
     private static final int CLOSE_SECONDS = 5;
@@ -46,7 +44,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     private final HeldBytes held;
     private final @Nullable ExecutorService ownThread;
 
-    /** A lane is here while it has streams. */
+    /**
+     * The lanes that have open streams.
+     */
     private final ConcurrentHashMap<Executor, LaneUse> uses = new ConcurrentHashMap<>();
 
     private final CopyOnWriteArrayList<Lane> lanes = new CopyOnWriteArrayList<>();
@@ -57,16 +57,17 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     private final LongAdder eventsTaken = new LongAdder();
     private volatile boolean open = true;
 
-    /** Apply thread only: what the lanes were told. */
+    /**
+     * The last revision posted to the lanes. Confined to the apply thread.
+     */
     private long published;
 
     private record LaneUse(Lane lane, int streams) {}
 
     /**
-     * To be made before the apply thread starts, or on it.
-     *
+     * Create the hub on the apply thread or before it starts.
      * @param catchUp a single thread that may read the store
-     * @param fatal told of what must not happen, like history that cannot be read
+     * @param fatal receives fatal errors, such as unreadable history
      */
     public WatchHub(WatchHistory history, WatchConfig config, Executor catchUp, Consumer<Throwable> fatal) {
         this(history, config, catchUp, fatal, null);
@@ -87,7 +88,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         this.published = history.currentRevision();
     }
 
-    /** The hub of a store, with a catch-up thread of its own that ends with the hub. */
+    /**
+     * Starts a hub with its own catch-up thread, which exits when the hub is closed.
+     */
     public static WatchHub start(
             MvccStore store, WatchConfig config, ThreadFactory threads, Consumer<Throwable> fatal) {
         ExecutorService catchUp = Executors.newSingleThreadExecutor(threads);
@@ -111,7 +114,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         }
     }
 
-    /** Nothing to do: a watcher that reads too late finds out when it reads. */
+    /**
+     * A no-op: a lagging watcher detects the compaction when it reads history.
+     */
     @Override
     public void compacted(long compactRevision) {}
 
@@ -126,7 +131,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
 
     // ---- lanes
 
-    /** A new stream; on its lane. */
+    /**
+     * Opens a stream. Call it on the stream's lane.
+     */
     public StreamWatches open(WatchSubscriber subscriber, WatchGuard guard) {
         streams.increment();
         return new StreamWatches(this, laneOf(subscriber.lane()), subscriber, guard, history, config, held);
@@ -160,7 +167,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         return catchUp;
     }
 
-    /** False if the member has as many as it may have. */
+    /**
+     * Returns false if the member's watch limit is reached.
+     */
     boolean takeWatch() {
         if (watches.incrementAndGet() <= config.maxWatches()) {
             return true;
@@ -185,14 +194,18 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         }
     }
 
-    /** By the transport, or lost with their stream. */
+    /**
+     * Counts events that were written to the transport or discarded with their stream.
+     */
     void eventsTaken(long events) {
         if (events != 0) {
             eventsTaken.add(events);
         }
     }
 
-    /** Runs the work; what it throws is fatal. */
+    /**
+     * Runs the work and treats any exception as fatal.
+     */
     void guard(Runnable work) {
         try {
             work.run();
@@ -203,7 +216,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         }
     }
 
-    // ---- numbers, any thread
+    // ---- metrics, thread-safe
 
     public int watchers() {
         return watches.get();
@@ -213,7 +226,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         return streams.sum();
     }
 
-    /** Watchers that are behind. */
+    /**
+     * The number of unsynced watchers.
+     */
     public long slowWatchers() {
         return unsynced.sum();
     }
@@ -223,13 +238,17 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         return eventsTold.sum();
     }
 
-    /** Events that wait for clients. */
+    /**
+     * The number of events queued for clients.
+     */
     public long pendingEvents() {
         long taken = eventsTaken.sum();
         return Math.max(0, eventsTold.sum() - taken);
     }
 
-    /** Event bytes that wait for clients. */
+    /**
+     * The event bytes queued for clients.
+     */
     public long pendingBytes() {
         return held.get();
     }
@@ -239,8 +258,8 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     }
 
     /**
-     * Nothing is told any more, and after this nothing is read by a thread of the hub. Lanes may still be in a turn: the
-     * store is closed after the event loops have stopped.
+     * Stops delivery. Afterwards the hub's thread no longer reads the store. Lane tasks may still
+     * be running, so close the store only after the event loops have stopped.
      */
     @Override
     public void close() {

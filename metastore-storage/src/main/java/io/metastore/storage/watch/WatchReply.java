@@ -10,11 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch response without its header: who sends it puts the field {@code header} with {@link #headerRevision()} in
- * front. The events are shared bytes.
+ * A watch response without its header. The sender prepends the {@code header} field with {@link
+ * #headerRevision()}. The event bytes are shared.
  */
 public final class WatchReply implements ResponseBody {
-    /** The id of answers that belong to no watch: refused creates, and progress of the whole stream. */
+    /**
+     * The watch ID of rejected creates and of stream-wide progress responses.
+     */
     public static final long NO_WATCH_ID = -1;
 
     private static final int WATCH_ID_TAG = 2 << 3;
@@ -84,12 +86,16 @@ public final class WatchReply implements ResponseBody {
         return new WatchReply(revision, watchId, false, true, 0, null);
     }
 
-    /** The watch may not be any longer. */
+    /**
+     * Cancels a watch that is no longer permitted.
+     */
     static WatchReply withdrawn(long watchId, String reason, long revision) {
         return new WatchReply(revision, watchId, false, true, 0, reason);
     }
 
-    /** The watch wanted what is gone. The only response whose header has no revision. */
+    /**
+     * Cancels a watch whose history is compacted. The only response whose header has no revision.
+     */
     static WatchReply compacted(long watchId, long compactRevision) {
         return new WatchReply(0, watchId, false, true, compactRevision, null);
     }
@@ -110,17 +116,24 @@ public final class WatchReply implements ResponseBody {
         return watchId;
     }
 
-    /** Does it answer the request for a watch? If it is cancelled too, that was refused. */
+    /**
+     * Whether this responds to a create request. If it is also canceled, the request was rejected.
+     */
     public boolean isCreated() {
         return created;
     }
 
-    /** Is it the last of its watch? */
+    /**
+     * Whether this is the watch's final response.
+     */
     public boolean isCanceled() {
         return canceled;
     }
 
-    /** Why the watch was refused or has ended; null where its client has ended it, or it has not. */
+    /**
+     * Why the server rejected or canceled the watch; null if it is active or the client canceled
+     * it.
+     */
     public @Nullable String cancelReason() {
         if (canceled && compactRevision != 0) {
             return "compacted";
@@ -128,12 +141,16 @@ public final class WatchReply implements ResponseBody {
         return cancelReason == null ? null : cancelReason.toStringUtf8();
     }
 
-    /** How many it has. */
+    /**
+     * The number of events.
+     */
     int events() {
         return endEvent - firstEvent;
     }
 
-    /** May it have to be sent in {@link #fragments}? */
+    /**
+     * Whether this response may need to be sent in {@link #fragments}.
+     */
     public boolean maySplit() {
         return watcher != null && watcher.wantsFragments() && endEvent - firstEvent > 1;
     }
@@ -164,7 +181,9 @@ public final class WatchReply implements ResponseBody {
         }
     }
 
-    /** Writes what stands between header and events. */
+    /**
+     * Writes the fields between the header and the events.
+     */
     private void writeFields(CodedOutputStream out) throws IOException {
         if (watchId != 0) {
             out.writeUInt32NoTag(WATCH_ID_TAG);
@@ -224,10 +243,9 @@ public final class WatchReply implements ResponseBody {
     }
 
     /**
-     * This response in pieces below {@code maxBytes}, if its watch asked for that and it needs it: each piece has at
-     * least one event, all but the last say that more follows.
-     *
-     * @param headerBytes size of the header field that will be added
+     * Splits an oversized response into fragments below {@code maxBytes}, if its watch enabled
+     * fragmentation. Each has at least one event, and all but the last set the fragment flag.
+     * @param headerBytes the size of the header field that will be added
      */
     public List<WatchReply> fragments(int maxBytes, int headerBytes) {
         if (block == null || watcher == null || !maySplit() || headerBytes + size() < maxBytes) {

@@ -2,21 +2,32 @@ package io.metastore.storage.watch;
 
 import java.util.concurrent.Executor;
 
-/** The wire side of one watch stream. All but {@link #lane()} is called on its lane only, and must not block. */
+/**
+ * The transport side of a watch stream. All methods except {@link #lane()} are called on its lane
+ * and must not block.
+ */
 public interface WatchSubscriber {
 
     /**
-     * The serial executor on which all work of the stream runs: the event loop of its connection. Streams that give the
-     * same object share what is done for a batch.
+     * The serial executor on which all work of the stream runs: the event loop of its connection.
+     * Streams that return the same executor share the per-batch work.
      */
     Executor lane();
 
-    /** May more be written without it being buffered? When this turns true {@link StreamWatches#drain()} is to be called. */
+    /**
+     * Whether more can be written without buffering. Call {@link StreamWatches#drain()} when this
+     * becomes true.
+     */
     boolean isReady();
 
-    /** Only called while {@link #isReady()}. May be kept until {@link #flush()}, which follows at once. */
+    /**
+     * Called only while {@link #isReady()}. The response may be buffered until {@link #flush()},
+     * which follows immediately.
+     */
     void write(WatchReply reply);
 
-    /** Nothing more is written for now. */
+    /**
+     * Sends any buffered responses.
+     */
     void flush();
 }

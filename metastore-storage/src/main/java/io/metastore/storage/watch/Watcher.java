@@ -3,31 +3,37 @@ package io.metastore.storage.watch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watched range of one stream. Everything in it belongs to the lane of its stream.
+ * One watched range of one stream. Confined to the stream's lane.
  *
  * <pre>
  *            create
  *           /      \
- *   SYNCED          READING ------> COMPACTED     history is asked for; what is needed may be gone
+ *   SYNCED          READING ------> COMPACTED     catch-up reads history, which may be compacted
  *     |  ^           ^  |  \
- *     |  +-----------|--+   |                     what was read reaches the lane's revision
+ *     |  +-----------|--+   |                     catch-up reaches the lane's revision
  *     |              |      |
- *     +-----------> WAITING <                     the outbox refused
+ *     +-----------> WAITING <                     the outbox is full
  *
  *   any state -> CLOSED by the client's cancel or the end of the stream
  * </pre>
  *
  * <p>{@code next} is the cursor: everything below it was handed to the outbox, nothing from it on. It is not moved while
- * the watcher is synced: there, what the lane has looked at counts too.
+ * the watcher is synced: the lane's revision then tracks its progress.
  */
 final class Watcher {
 
     enum State {
-        /** In its group, follows live. */
+        /**
+         * In a group, receiving live events.
+         */
         SYNCED,
-        /** Its cursor is with the catch-up thread. */
+        /**
+         * Waiting for the catch-up thread.
+         */
         READING,
-        /** Until its stream has room. */
+        /**
+         * Waiting for space in the stream's outbox.
+         */
         WAITING,
         /** Canceled by a compaction; only keeps its id. */
         COMPACTED,
@@ -79,7 +85,9 @@ final class Watcher {
         return interest;
     }
 
-    /** The start revision that the client named, 0 for "from now": below it there is no progress to tell. */
+    /**
+     * The requested start revision, 0 for "from now". No progress is reported below it.
+     */
     long askedStart() {
         return askedStart;
     }
@@ -105,7 +113,7 @@ final class Watcher {
     }
 
     void moveTo(State newState) {
-        assert state != State.CLOSED : "closed for good";
+        assert state != State.CLOSED : "the watcher is closed";
         stream.stateChanged(state, newState);
         state = newState;
         if (newState == State.SYNCED) {
@@ -124,7 +132,7 @@ final class Watcher {
     }
 
     void setNext(long revision) {
-        assert revision >= next : "a cursor never goes back: " + next + " -> " + revision;
+        assert revision >= next : "watch cursor moved backwards: " + next + " -> " + revision;
         next = revision;
     }
 
@@ -142,7 +150,9 @@ final class Watcher {
         toldSinceTick = true;
     }
 
-    /** Whether it was told something since the last call. */
+    /**
+     * Whether the watcher has received anything since the last call.
+     */
     boolean takeTold() {
         boolean told = toldSinceTick;
         toldSinceTick = false;

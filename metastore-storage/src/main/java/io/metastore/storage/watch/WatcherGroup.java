@@ -4,7 +4,10 @@ import io.metastore.storage.mvcc.Change;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The synced watchers of one lane with equal interest, and what the present batch has for them. Lane only. */
+/**
+ * A lane's synced watchers with equal interest, and their matches in the current batch. Confined to
+ * the lane.
+ */
 final class WatcherGroup {
     private final Interest interest;
     private final ArrayList<Watcher> watchers = new ArrayList<>(1);
@@ -45,7 +48,9 @@ final class WatcherGroup {
         watcher.placed(null, -1);
     }
 
-    /** Takes the event if the kind is wanted; true if it is the first of the batch. */
+    /**
+     * Adds the event if it passes the filters. Returns true for the first match of the batch.
+     */
     boolean match(WatchEvent event) {
         Change change = event.change();
         if (!interest.kindIncluded(change)) {

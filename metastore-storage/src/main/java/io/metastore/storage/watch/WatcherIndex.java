@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Who watches a key: a hash for single keys, an {@link IntervalTree} for ranges. One thread. */
+/**
+ * Finds the watchers of a key, with a hash map for single keys and an {@link IntervalTree} for
+ * ranges. Not thread-safe.
+ */
 final class WatcherIndex<W> {
     private final Map<Key, List<W>> byKey = new HashMap<>();
     private final IntervalTree<List<W>> byRange = new IntervalTree<>();

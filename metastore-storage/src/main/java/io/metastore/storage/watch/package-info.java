@@ -1,4 +1,6 @@
-/** Watchers: who is told of which change, live from the apply thread or later from history. */
+/**
+ * Watch event delivery: live from the apply thread, or by catch-up from history.
+ */
 @NullMarked
 package io.metastore.storage.watch;
 

@@ -131,7 +131,7 @@ class BoltDamageTest {
                     int element = leaf + BoltFormat.HEADER_BYTES;
                     file.put(element + file.getInt(element + 4), (byte) 0x7f);
                 }),
-                "not in its place");
+                "out of order");
     }
 
     @Test

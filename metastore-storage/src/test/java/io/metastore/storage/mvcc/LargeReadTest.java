@@ -147,7 +147,7 @@ class LargeReadTest {
         ResponseBody tooLarge = inner.build();
         assertThat(tooLarge.size()).isEqualTo(2048L * (MIB + 4));
         assertThatThrownBy(() -> tooLarge.writeTo(OutputStream.nullOutputStream()))
-                .hasMessageContaining("more than can be sent");
+                .hasMessageContaining("too large to send");
 
         ResponseBody around = new BodyBuilder()
                 .message(1, new byte[3], tooLarge)

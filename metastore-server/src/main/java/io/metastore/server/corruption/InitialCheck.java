@@ -5,6 +5,7 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.StateMachine;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +44,7 @@ public final class InitialCheck {
             same &= agrees(mine, other);
         }
         if (!same) {
-            throw new StartException("%x found data inconsistency with peers".formatted(self));
+            throw new StartException(String.format(Locale.ROOT, "%x found data inconsistency with peers", self));
         }
         LOG.info("initial corruption checking passed; no corruption member={}", Long.toHexString(self));
     }

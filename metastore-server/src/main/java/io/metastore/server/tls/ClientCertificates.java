@@ -12,6 +12,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -65,7 +66,8 @@ final class ClientCertificates {
         for (Certificate certificate : chain) {
             BigInteger serial = ((X509Certificate) certificate).getSerialNumber();
             if (serials.contains(serial)) {
-                throw new CertificateException("transport: certificate serial %x revoked".formatted(serial));
+                throw new CertificateException(
+                        String.format(Locale.ROOT, "transport: certificate serial %x revoked", serial));
             }
         }
     }

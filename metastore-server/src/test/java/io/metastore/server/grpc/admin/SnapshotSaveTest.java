@@ -107,7 +107,7 @@ class SnapshotSaveTest {
 
     @Test
     void whatCannotBeAskedIsSaid() {
-        assertThat(save("--user=root")).startsWith("128 Error: --user name:password");
+        assertThat(save("--user=root")).startsWith("128 Error: a password is required");
         assertThat(run("save")).isEqualTo("128 Error: snapshot save expects one argument <filename>\n");
         assertThat(run("save", file.toString(), "--endpoints=a:1,b:2"))
                 .isEqualTo("128 Error: snapshot must be requested to one selected node, not multiple [a:1 b:2]\n");

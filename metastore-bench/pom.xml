@@ -21,6 +21,14 @@
   <dependencies>
     <dependency>
       <groupId>io.netty</groupId>
+      <artifactId>netty-codec-base</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-codec-http</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
       <artifactId>netty-codec-http2</artifactId>
     </dependency>
     <dependency>
@@ -55,13 +63,13 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
-    <!-- TLS by BoringSSL, which costs the client least; where its library is not there, by the JDK. -->
+    <!-- BoringSSL has the lowest client CPU cost. Other platforms fall back to the JDK's TLS. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
-      <!-- The libraries of all other systems. -->
+      <!-- Excludes the native libraries of other platforms. -->
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
@@ -74,7 +82,7 @@
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
-      <!-- The libraries of all other systems. -->
+      <!-- Excludes the native libraries of other platforms. -->
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
@@ -111,16 +119,37 @@
       <groupId>org.knowm.xchart</groupId>
       <artifactId>xchart</artifactId>
     </dependency>
-    <!-- For package jetcd alone. Last, so that nothing else is looked for in what comes with it. -->
+    <!-- Only for client.jetcd. Listed late, so that class loading searches these jars last. -->
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-grpc</artifactId>
+      <version>${jetcd.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
-    <!-- For package jmh alone, which benchmarks.jar holds: provided, so that the load client does not carry a server. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-protobuf</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-stub</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
+    <!-- Only for package jmh, in benchmarks.jar. Provided, so that the load client does not include a server. -->
     <dependency>
       <groupId>io.metastore</groupId>
       <artifactId>metastore-api</artifactId>
@@ -170,6 +199,14 @@
         </configuration>
       </plugin>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- The jar, which Failsafe uses by default, lacks the JMH benchmarks. -->
+          <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+        </configuration>
+      </plugin>
+      <plugin>
         <groupId>org.jacoco</groupId>
         <artifactId>jacoco-maven-plugin</artifactId>
         <configuration>
@@ -182,14 +219,14 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- They would not run from here: what they need is in benchmarks.jar. -->
+          <!-- The JMH benchmarks need the dependencies in benchmarks.jar. -->
           <excludes>
             <exclude>io/metastore/bench/jmh/**</exclude>
             <exclude>META-INF/BenchmarkList</exclude>
             <exclude>META-INF/CompilerHints</exclude>
             <exclude>logback.xml</exclude>
           </excludes>
-          <!-- The manifest names the libraries: it must follow them even when no class has changed. -->
+          <!-- The manifest lists the dependencies, so it must be rebuilt even if no class has changed. -->
           <forceCreation>true</forceCreation>
           <archive>
             <manifest>
@@ -221,7 +258,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <executions>
-          <!-- Not the shade plugin: that leaves out what is provided. -->
+          <!-- The shade plugin would omit the provided dependencies. -->
           <execution>
             <id>benchmarks</id>
             <goals>

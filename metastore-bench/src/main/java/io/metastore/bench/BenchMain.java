@@ -9,11 +9,7 @@ import io.metastore.bench.workload.WorkloadCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/**
- * The command line: {@code load} drives one server with one kind of call, {@code workload} with a whole workload, {@code
- * compare} measures two servers in turn, {@code report} writes down what all of it comes to, {@code scale} shows what
- * growth costs, {@code smoke} that every workload goes well.
- */
+/** The entry point of {@code metastore-bench}. */
 @Command(
         name = "metastore-bench",
         description = "Load tests for etcd v3 servers.",
@@ -34,7 +30,7 @@ public final class BenchMain {
         System.setProperty("io.netty.buffer.checkBounds", "false");
         System.setProperty("io.netty.buffer.checkAccessible", "false");
         System.setProperty("io.netty.leakDetection.level", "disabled");
-        // jetcd would like to log, and says that it cannot. What fails is counted.
+        // Silences SLF4J's warning that jetcd has no logger. Failed calls are counted instead.
         System.setProperty("slf4j.internal.verbosity", "ERROR");
         System.exit(commandLine().execute(args));
     }

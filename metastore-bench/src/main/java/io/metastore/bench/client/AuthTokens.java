@@ -1,10 +1,10 @@
 package io.metastore.bench.client;
 
 /**
- * The simple tokens with which the users of a server come in; empty where nobody needs one.
+ * The auth tokens for a server; empty if auth is disabled.
  *
- * @param user who may read and write the key space of the loads, and nothing else
- * @param root who may do everything
+ * @param user may read and write the benchmark's keys only
+ * @param root has all permissions
  */
 public record AuthTokens(String user, String root) {
     public static final AuthTokens NONE = new AuthTokens("", "");

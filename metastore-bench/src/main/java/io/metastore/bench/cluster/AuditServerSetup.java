@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
-/** A server that writes an audit log, and tells how many lines of it were lost. */
+/** A server with an audit log. Reports how many audit lines were lost. */
 record AuditServerSetup(String name, ServerProgram program) implements ServerSetup {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 

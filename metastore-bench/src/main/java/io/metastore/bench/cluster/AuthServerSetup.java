@@ -4,10 +4,10 @@ import io.metastore.bench.client.AuthTokens;
 import io.metastore.bench.load.Loads;
 import java.time.Duration;
 
-/** A server with auth on, loaded by a user who may read and write the keys of the load only. */
+/** A server with auth enabled, called by a user who may access the benchmark's keys only. */
 record AuthServerSetup(String name, ServerProgram program) implements ServerSetup {
     private static final Duration LIMIT = Duration.ofSeconds(30);
-    /** So long that no token ends while its server is stopped and the other one measured. */
+    /** Long enough that no token expires while its server is suspended. */
     private static final Duration TOKEN_TTL = Duration.ofDays(1);
 
     static AuthServerSetup of(String name, ServerProgram program) {

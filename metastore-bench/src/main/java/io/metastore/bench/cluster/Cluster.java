@@ -2,15 +2,15 @@ package io.metastore.bench.cluster;
 
 import java.util.List;
 
-/** Servers that are one cluster, of one member or several. */
+/** The processes of one cluster. */
 public record Cluster(List<ServerProcess> members) {
     public Cluster {
         members = List.copyOf(members);
     }
 
     /**
-     * Stops its processes without their knowing, if it has one member. Several would find on waking that they have not heard of
-     * each other for long, and elect: those go on.
+     * Suspends a single-member cluster. Larger clusters keep running, because their election timeouts would fire on
+     * resuming.
      */
     public void freeze() {
         if (members.size() == 1) {

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The machine, its disk and the servers: the head of a report. */
+/** Describes the machine, its disk and the servers for the header of a report. */
 public final class Environment {
     private Environment() {}
 
-    /** Starts each program once, to look at it. */
+    /** Starts each program once to inspect its process. */
     public static Map<String, Object> describe(ServerLauncher launcher) throws IOException {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("date", LocalDate.now(ZoneOffset.UTC).toString());
@@ -51,7 +51,7 @@ public final class Environment {
         return facts;
     }
 
-    /** The JDK and the memory settings of a server that is a JVM; of files the names, as where they are is nobody's business. */
+    /** Returns the JDK version and options of a JVM server, with local directories removed from paths. */
     private static String runtime(long pid) throws IOException {
         Path executable = Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "exe"));
         Path release = executable.resolveSibling("../release").normalize();

@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Pauses of a server for its garbage collector, out of what it printed: a JVM with {@code -Xlog:gc}, or a Go program with
- * {@code GODEBUG=gctrace=1}, whose first and third time stop the world.
+ * GC pauses parsed from the output of a JVM with {@code -Xlog:gc} or a Go program with {@code GODEBUG=gctrace=1}. Go's
+ * first and third phases stop the world.
  */
 public record GcLog(long pauses, double totalMillis, double longestMillis) {
     private static final Pattern JAVA = Pattern.compile("GC\\(\\d+\\) Pause .* (\\d+\\.\\d+)ms$");
@@ -25,7 +25,7 @@ public record GcLog(long pauses, double totalMillis, double longestMillis) {
         }
     }
 
-    /** What came after an earlier look; the longest is of all. */
+    /** Returns the pauses since an earlier sample. The longest pause still covers the whole log. */
     public GcLog since(GcLog earlier) {
         return new GcLog(pauses - earlier.pauses, totalMillis - earlier.totalMillis, longestMillis);
     }

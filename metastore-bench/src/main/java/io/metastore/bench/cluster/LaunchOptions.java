@@ -3,10 +3,10 @@ package io.metastore.bench.cluster;
 import java.nio.file.Path;
 
 /**
- * How servers are started and reached.
+ * Options for starting and calling servers.
  *
- * @param workDir on the disk to measure; what is written there is removed at the end
- * @param quotaBytes of each server's backend
- * @param connections of each load that {@link ServerLauncher#loads} makes
+ * @param workDir a directory on the disk to measure; server data in it is removed at the end
+ * @param quotaBytes the backend quota of each server
+ * @param connections the connection count for {@link ServerLauncher#loads}
  */
 public record LaunchOptions(Path workDir, long quotaBytes, int connections) {}

@@ -5,21 +5,20 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A member's place in its cluster.
+ * The cluster flags of one member.
  *
- * @param ports where it listens
- * @param initialCluster all members, itself among them
- * @param joins whether the cluster was there before it
+ * @param initialCluster all members, including this one
+ * @param joins whether it joins an existing cluster
  */
 public record MemberConfig(String name, Ports ports, String initialCluster, boolean joins) {
 
-    /** That of a member without others. */
+    /** Configures a single-member cluster. */
     public static MemberConfig alone(Ports ports) {
-        return round(List.of(ports)).get(0);
+        return initialMembers(List.of(ports)).get(0);
     }
 
-    /** Those of a cluster's founders. */
-    static List<MemberConfig> round(List<Ports> all) {
+    /** Configures the initial members of a cluster. */
+    static List<MemberConfig> initialMembers(List<Ports> all) {
         List<String> names = new ArrayList<>();
         for (int i = 1; i <= all.size(); i++) {
             names.add("m" + i);
@@ -32,8 +31,8 @@ public record MemberConfig(String name, Ports ports, String initialCluster, bool
                 .toList();
     }
 
-    /** That of one more member. */
-    static MemberConfig beside(List<MemberConfig> members, String name, Ports ports) {
+    /** Configures a member that joins an existing cluster. */
+    static MemberConfig joining(List<MemberConfig> members, String name, Ports ports) {
         String others = members.stream()
                 .map(member -> member.name() + "=" + member.ports().peerUrl())
                 .collect(Collectors.joining(","));

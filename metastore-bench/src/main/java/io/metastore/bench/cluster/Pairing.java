@@ -2,9 +2,9 @@ package io.metastore.bench.cluster;
 
 import java.util.List;
 
-/** Who is measured against whom. */
+/** The two server setups that a suite compares. The baseline is etcd or another MetaStore build. */
 public enum Pairing {
-    /** Real baseline, then ours. */
+    /** The baseline and MetaStore. */
     ETCD_AND_OURS {
         @Override
         public List<ServerSetup> sides(ServerLauncher launcher) {
@@ -25,7 +25,7 @@ public enum Pairing {
                     new ServerSetup.Plain("ours", ours(launcher).over(certificate)));
         }
     },
-    /** Ours twice: how far the ratio is from 1 is the error of the method. */
+    /** MetaStore twice. The ratio's distance from 1 is the measurement error. */
     OURS_AND_OURS {
         @Override
         public List<ServerSetup> sides(ServerLauncher launcher) {
@@ -33,7 +33,7 @@ public enum Pairing {
                     new ServerSetup.Plain("ours", ours(launcher)), new ServerSetup.Plain("ours again", ours(launcher)));
         }
     },
-    /** Ours, then ours with auth on. */
+    /** MetaStore without and with auth. */
     OURS_AND_AUTH {
         @Override
         public List<ServerSetup> sides(ServerLauncher launcher) {
@@ -42,7 +42,7 @@ public enum Pairing {
                     AuthServerSetup.of("ours with auth", ours(launcher)));
         }
     },
-    /** Etcd, then baseline with auth on. */
+    /** The baseline without and with auth. */
     ETCD_AND_AUTH {
         @Override
         public List<ServerSetup> sides(ServerLauncher launcher) {
@@ -51,7 +51,7 @@ public enum Pairing {
                     AuthServerSetup.of(baseline(launcher).name() + " with auth", baseline(launcher)));
         }
     },
-    /** Ours, then ours with an audit log on the same disk. */
+    /** MetaStore without and with an audit log on the same disk. */
     OURS_AND_AUDIT {
         @Override
         public List<ServerSetup> sides(ServerLauncher launcher) {
@@ -61,7 +61,7 @@ public enum Pairing {
                             "ours with audit", ours(launcher), launcher.dir().resolve("audit.log")));
         }
     },
-    /** Ours, then ours with the metrics that are not there by default: how long each call takes. */
+    /** MetaStore without and with per-call latency metrics. */
     OURS_AND_METRICS {
         @Override
         public List<ServerSetup> sides(ServerLauncher launcher) {
@@ -71,7 +71,7 @@ public enum Pairing {
         }
     };
 
-    /** Two, the one that the other is compared with first. */
+    /** Returns the two setups, the ratio's denominator first. */
     public abstract List<ServerSetup> sides(ServerLauncher launcher);
 
     private static ServerProgram baseline(ServerLauncher launcher) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 
-/** Where one member listens on loopback, for clients and for peers. It keeps them when it is started again. */
+/** The loopback client and peer ports of a member. They stay the same across restarts. */
 public record Ports(int client, int peer) {
 
     public String peerUrl() {

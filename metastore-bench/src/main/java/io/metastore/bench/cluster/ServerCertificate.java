@@ -13,13 +13,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** What a server on 127.0.0.1 shows its clients over TLS: a P-256 certificate signed by itself, and its key, both in PEM. */
+/** A self-signed P-256 server certificate for 127.0.0.1 and its key, as PEM files. */
 public record ServerCertificate(Path certificate, Path key) {
     private static final String PASSWORD = "benchmark";
     private static final String ALIAS = "server";
     private static final int KEYTOOL_SECONDS = 60;
 
-    /** Makes one, by the {@code keytool} of the JDK that runs this. */
+    /** Generates a certificate with the running JDK's {@code keytool}. */
     public static ServerCertificate make(Path dir) {
         Path store = dir.resolve("server.p12");
         try {
@@ -92,12 +92,12 @@ public record ServerCertificate(Path certificate, Path key) {
                 StandardCharsets.US_ASCII);
     }
 
-    /** etcd's flags for it. */
+    /** Returns the server flags that select this certificate. */
     List<String> flags() {
         return List.of("--cert-file=" + certificate, "--key-file=" + key);
     }
 
-    /** How clients come to who shows it. */
+    /** Returns client settings that trust this certificate. */
     public Access access() {
         return Access.trusting(certificate);
     }

@@ -16,7 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Starts servers in directories of their own, and sees to it that neither process nor directory stays behind. */
+/** Starts servers in separate directories, and removes all processes and directories on close or JVM exit. */
 public final class ServerLauncher implements AutoCloseable {
     private static final int LEADER_ATTEMPTS = 100;
     private static final int LEADER_PAUSE_MILLIS = 100;
@@ -27,7 +27,7 @@ public final class ServerLauncher implements AutoCloseable {
     private final Path dir;
     private final ClientEventLoop client = new ClientEventLoop();
 
-    // Under the lock of running.
+    // Guarded by running.
     private final List<ServerProcess> running = new ArrayList<>();
     private boolean closing;
 
@@ -42,22 +42,22 @@ public final class ServerLauncher implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
-    /** In the order in which they were given. */
+    /** Returns the programs in the order given. */
     public List<ServerProgram> programs() {
         return programs;
     }
 
-    /** Where its servers keep what they write. */
+    /** Returns the parent of the servers' directories. */
     public Path dir() {
         return dir;
     }
 
-    /** Returns when it serves. */
+    /** Starts a single member and waits until it is ready. */
     public ServerProcess startFresh(ServerProgram program) {
         return startCluster(program, 1).members().get(0);
     }
 
-    /** Returns when all of them serve. */
+    /** Starts a cluster and waits until all members are ready. */
     public Cluster startCluster(ServerProgram program, int members) {
         List<Ports> ports = new ArrayList<>();
         try {
@@ -67,32 +67,32 @@ public final class ServerLauncher implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        // None gets ready before most of them have started.
-        List<ServerProcess> all = MemberConfig.round(ports).stream()
+        // No member becomes ready before a quorum has started.
+        List<ServerProcess> all = MemberConfig.initialMembers(ports).stream()
                 .map(config -> launch(program, dir.resolve(program.name() + "-" + started++), config))
                 .toList();
         all.forEach(ServerProcess::awaitReady);
         return new Cluster(all);
     }
 
-    /** Starts a stopped server again, on its data and at its address. */
+    /** Restarts a stopped server with the same data and ports. */
     public ServerProcess restart(ServerProcess stopped) {
         ServerProcess server = launch(stopped.program(), stopped.dir(), stopped.config());
         server.awaitReady();
         return server;
     }
 
-    /** Where one more member of a cluster will be; the cluster is to be told before it is started. */
+    /** Chooses the name and ports of a new member. Add it to the cluster before starting it. */
     public MemberConfig configureNewMember(Cluster cluster) {
         try {
-            return MemberConfig.beside(
+            return MemberConfig.joining(
                     cluster.members().stream().map(ServerProcess::config).toList(), "late" + started, Ports.free());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Starts a member of a cluster that runs; {@link ServerProcess#isReady} tells when it serves. */
+    /** Starts a member of a running cluster without waiting for {@link ServerProcess#isReady}. */
     public ServerProcess startNewMember(ServerProgram program, MemberConfig config) {
         return launch(program, dir.resolve(program.name() + "-" + started++), config);
     }
@@ -120,7 +120,7 @@ public final class ServerLauncher implements AutoCloseable {
         }
     }
 
-    /** As a crash would; {@link #restart} brings it back. */
+    /** Simulates a crash. The server can be {@linkplain #restart restarted}. */
     public void kill(ServerProcess server) {
         server.kill();
         stop(server);
@@ -138,7 +138,7 @@ public final class ServerLauncher implements AutoCloseable {
                 valueBytes);
     }
 
-    /** Loads on these members of a cluster, whose cost is that of all of them. */
+    /** Returns loads that call the addressed members and sample the CPU and memory of all members. */
     public Loads loads(Cluster cluster, List<ServerProcess> addressed, KeySpace keys, int valueBytes) {
         LoadTarget target = new LoadTarget(
                 client,
@@ -149,7 +149,7 @@ public final class ServerLauncher implements AutoCloseable {
         return new Loads(target, keys, valueBytes);
     }
 
-    /** The member that says that it leads. */
+    /** Returns the member that reports itself as leader. */
     public ServerProcess leaderOf(Cluster cluster) {
         for (int attempt = 0; attempt < LEADER_ATTEMPTS; attempt++) {
             for (ServerProcess member : cluster.members()) {
@@ -159,7 +159,7 @@ public final class ServerLauncher implements AutoCloseable {
             }
             Pause.millis(LEADER_PAUSE_MILLIS);
         }
-        throw new IllegalStateException("nobody leads the cluster of "
+        throw new IllegalStateException("no leader in the cluster of "
                 + cluster.members().get(0).program().name());
     }
 
@@ -187,7 +187,7 @@ public final class ServerLauncher implements AutoCloseable {
         }
     }
 
-    /** Ends what still runs, and removes what it wrote. */
+    /** Stops all servers and deletes their data. */
     public void stopAll() {
         List<ServerProcess> left;
         synchronized (running) {
@@ -202,7 +202,7 @@ public final class ServerLauncher implements AutoCloseable {
         }
     }
 
-    /** One line for who waits. */
+    /** Prints a progress line to standard error. */
     public static void progress(String line) {
         System.err.println(line);
     }

@@ -17,7 +17,7 @@ import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** One running server, a member of a cluster on loopback ports that were free. Its output goes to a file beside its data. */
+/** A running server process. Its output goes to a file next to its data directory. */
 public final class ServerProcess implements AutoCloseable {
     private static final String READY = "ready to serve client requests";
     private static final Duration READY_LIMIT = Duration.ofMinutes(5);
@@ -35,9 +35,9 @@ public final class ServerProcess implements AutoCloseable {
     private final CountDownLatch ready = new CountDownLatch(1);
     private volatile long readyNanos;
     private boolean frozen;
-    private boolean toldToEnd;
+    private boolean stopRequested;
 
-    /** Starts it; {@link #awaitReady} tells when it serves. */
+    /** Starts the process without waiting; see {@link #awaitReady}. */
     public ServerProcess(ServerProgram program, Path dir, MemberConfig config, long quotaBytes) throws IOException {
         this.program = program;
         this.dir = dir;
@@ -87,18 +87,18 @@ public final class ServerProcess implements AutoCloseable {
                 out.flush();
             }
         } catch (IOException e) {
-            // The process is gone, or its directory is: nothing more to read.
+            // The process has exited or its directory was deleted.
         } finally {
             ready.countDown();
         }
     }
 
-    /** Returns once it says that it serves clients. */
+    /** Waits for the server's ready line. */
     public void awaitReady() {
         try {
             if (!ready.await(READY_LIMIT.toSeconds(), TimeUnit.SECONDS) || readyNanos == 0) {
                 throw new IllegalStateException(
-                        "%s did not get ready, its output ends: %s".formatted(program.name(), tail()));
+                        "%s did not become ready; last output: %s".formatted(program.name(), tail()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -114,9 +114,9 @@ public final class ServerProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** Ends it as a crash would, and returns when it is gone. */
+    /** Sends SIGKILL and waits for the process to exit. */
     void kill() {
-        toldToEnd = true;
+        stopRequested = true;
         process.destroyForcibly();
         awaitEnd();
     }
@@ -146,12 +146,12 @@ public final class ServerProcess implements AutoCloseable {
         return endpoint;
     }
 
-    /** How its clients come in. */
+    /** Returns the client settings for this server. */
     public Access access() {
         return access;
     }
 
-    /** Its pauses so far, in all its lives, if its program tells of collections. */
+    /** Returns the GC pauses across all restarts, if GC logging is enabled. */
     public GcLog gcLog() {
         return GcLog.read(log);
     }
@@ -168,7 +168,7 @@ public final class ServerProcess implements AutoCloseable {
         return Duration.ofNanos(readyNanos - startNanos);
     }
 
-    /** Stops the whole process without its knowing, so that its background work waits for its own windows. */
+    /** Suspends the process with SIGSTOP, so that its background work runs only in its own windows. */
     public void freeze() {
         if (!frozen) {
             signal("-STOP");
@@ -187,10 +187,10 @@ public final class ServerProcess implements AutoCloseable {
         try {
             Process kill = new ProcessBuilder("kill", signal, Long.toString(pid())).start();
             if (!kill.waitFor(SIGNAL_LIMIT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
-                String state = process.isAlive() ? "is alive" : "ended with " + process.exitValue();
+                String state = process.isAlive() ? "is alive" : "exited with " + process.exitValue();
                 throw new IllegalStateException(String.format(
                         Locale.ROOT,
-                        "kill %s failed, %s %d %s, its output ends: %s",
+                        "kill %s failed, %s %d %s; last output: %s",
                         signal,
                         program.name(),
                         pid(),
@@ -205,21 +205,23 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Of one that has ended by itself it says how: its clients saw no more than a refusal, and its files are about to go. */
+    /**
+     * Stops the server. If it has exited unexpectedly, logs its last output, because its files are about to be deleted.
+     */
     @Override
     public void close() {
         if (process.isAlive()) {
             thaw();
-        } else if (!toldToEnd) {
+        } else if (!stopRequested) {
             ServerLauncher.progress(String.format(
                     Locale.ROOT,
-                    "%s %d ended by itself with %d, its output ends: %s",
+                    "%s %d exited unexpectedly with %d; last output: %s",
                     program.name(),
                     pid(),
                     process.exitValue(),
                     tail()));
         }
-        toldToEnd = true;
+        stopRequested = true;
         process.destroy();
         awaitEnd();
     }

@@ -16,11 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server program that takes etcd's flags.
+ * A server executable that accepts etcd's flags.
  *
- * @param name what it is called in the report
- * @param environment what is added to that of this process
- * @param certificate what it shows its clients over TLS; null: it serves them in the clear
+ * @param name its name in reports
+ * @param environment additional environment variables
+ * @param certificate its TLS certificate, or null for plaintext
  */
 public record ServerProgram(
         String name,
@@ -28,7 +28,7 @@ public record ServerProgram(
         List<String> extraArguments,
         Map<String, String> environment,
         @Nullable ServerCertificate certificate) {
-    /** Our server as a build leaves it, seen from the project's root and from a module. */
+    /** The paths of the built server, relative to the project root and to a module. */
     public static final List<Path> BUILT = List.of(
             Path.of("metastore-server", "target", "metastore", "bin", "metastore"),
             Path.of("..", "metastore-server", "target", "metastore", "bin", "metastore"));
@@ -48,7 +48,7 @@ public record ServerProgram(
         this(name, binary, extraArguments, Map.of(), null);
     }
 
-    /** The same, made to print each garbage collection, whether Go or Java runs it; see {@link GcLog}. */
+    /** Enables GC logging for both Go and Java; see {@link GcLog}. */
     public ServerProgram withGcLogging() {
         String javaOptions = System.getenv().getOrDefault(JAVA_OPTIONS, "");
         return new ServerProgram(
@@ -59,19 +59,19 @@ public record ServerProgram(
                 certificate);
     }
 
-    /** The same, with more arguments. */
+    /** Adds arguments. */
     public ServerProgram with(String... arguments) {
         List<String> all = new ArrayList<>(extraArguments);
         all.addAll(List.of(arguments));
         return new ServerProgram(name, binary, all, environment, certificate);
     }
 
-    /** The same, over TLS. */
+    /** Enables TLS for clients. */
     public ServerProgram over(ServerCertificate shown) {
         return new ServerProgram(name, binary, extraArguments, environment, shown);
     }
 
-    /** The program as given, else the first of that name on PATH. */
+    /** Uses the given executable, or {@linkplain #find searches} for one if it is null. */
     public static ServerProgram of(
             String name, @Nullable Path binary, List<Path> usualPlaces, List<String> extraArguments) {
         if (binary != null) {
@@ -80,10 +80,10 @@ public record ServerProgram(
         return find(name, usualPlaces)
                 .map(found -> new ServerProgram(name, found, extraArguments))
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "no program %s on PATH: say where with --%s".formatted(name, name)));
+                        "no program %s on PATH: set its path with --%s".formatted(name, name)));
     }
 
-    /** A program at one of these places, else on PATH. */
+    /** Searches the given paths and then PATH. */
     public static Optional<Path> find(String name, List<Path> usualPlaces) {
         List<Path> places = new ArrayList<>(usualPlaces);
         for (String dir : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
@@ -94,7 +94,9 @@ public record ServerProgram(
         return places.stream().filter(Files::isExecutable).findFirst().map(Path::toAbsolutePath);
     }
 
-    /** The release of MetaStore, by the name of its jar in a distribution; {@code --version} tells etcd's that it is like. */
+    /**
+     * Returns the MetaStore version from the jar's name, because {@code --version} prints the compatible etcd version.
+     */
     public Optional<String> release() throws IOException {
         Path lib = binary.toRealPath().resolveSibling("../lib").normalize();
         if (!Files.isDirectory(lib)) {
@@ -108,7 +110,7 @@ public record ServerProgram(
         }
     }
 
-    /** What {@code --version} prints first. */
+    /** Returns the first line of {@code --version}. */
     public String version() throws IOException {
         Process process = new ProcessBuilder(binary.toString(), "--version")
                 .redirectErrorStream(true)

@@ -4,23 +4,23 @@ import io.metastore.bench.client.AuthTokens;
 import io.metastore.bench.load.Loads;
 import java.util.Optional;
 
-/** One of the two that are measured in turn: how its servers are started, and what is done to them then. */
+/** Starts and prepares one side of a comparison. */
 public interface ServerSetup {
-    /** What it is called at the head of its columns. */
+    /** Returns the name for column headers. */
     String name();
 
     ServerProgram program();
 
-    /** Called once, before any other load, when its servers have started. Returns what its clients are to show. */
+    /** Runs once after the servers have started, and returns the tokens that clients must send. */
     default AuthTokens prepare(Loads loads) {
         return AuthTokens.NONE;
     }
 
-    /** What a server says of itself after all loads. */
+    /** Returns a note from the server's own counters, after all measurements. */
     default Optional<String> remark(ServerProcess server) {
         return Optional.empty();
     }
 
-    /** A server as it is. */
+    /** A server that needs no preparation. */
     record Plain(String name, ServerProgram program) implements ServerSetup {}
 }

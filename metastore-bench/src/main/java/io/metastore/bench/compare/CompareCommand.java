@@ -20,10 +20,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code compare}: real etcd and MetaStore on this machine, in turn, as a table. */
+/** {@code compare}: measures MetaStore and a baseline alternately and prints Markdown tables. */
 @Command(
         name = "compare",
-        description = "Starts real etcd and MetaStore, loads them in turn and prints both, with the ratio.",
+        description = "Measures MetaStore and etcd, or another MetaStore build, alternately. Prints the ratios"
+                + " as Markdown, worst first.",
         mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
     @Spec

@@ -10,9 +10,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What may be said about a comparison. */
+/** The options of {@code compare}. */
 final class CompareOptions {
-    @Option(names = "--etcd", description = "the etcd program; else the one on PATH")
+    @Option(names = "--etcd", description = "etcd executable (default: from PATH)")
     @Nullable
     Path etcd;
 
@@ -20,43 +20,46 @@ final class CompareOptions {
     @Nullable
     Path baseline;
 
-    @Option(names = "--metastore", description = "the program compared with it; else that of this build, or on PATH")
+    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
     @Nullable
     Path metastore;
 
     @Option(
             names = {"--etcd-arg", "--baseline-arg"},
-            description = "one more argument for etcd; may be repeated")
+            description = "extra argument for etcd or the baseline; repeatable")
     List<String> etcdArguments = new ArrayList<>();
 
-    @Option(names = "--metastore-arg", description = "one more argument for ours; may be repeated")
+    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
     List<String> metastoreArguments = new ArrayList<>();
 
     @Option(
             names = "--work-dir",
             defaultValue = "metastore-bench-work",
-            description = "on the disk to measure (${DEFAULT-VALUE})")
+            description = "directory for temporary server data (${DEFAULT-VALUE})")
     Path workDir = Path.of("");
 
-    @Option(names = "--json", defaultValue = "compare.json", description = "file for the numbers (${DEFAULT-VALUE})")
+    @Option(names = "--json", defaultValue = "compare.json", description = "JSON result file (${DEFAULT-VALUE})")
     Path json = Path.of("");
 
-    @Option(names = "--rows", split = ",", description = "ids of rows, or what they begin with; see --list-rows")
+    @Option(names = "--rows", split = ",", description = "row IDs, prefixes, or patterns with * (default: app/,sweep/)")
     List<String> rows = new ArrayList<>();
 
-    @Option(names = "--list-rows", description = "print the ids of all rows and stop")
+    @Option(names = "--list-rows", description = "print all row IDs, or those that --rows selects, and exit")
     boolean listRows;
 
-    @Option(names = "--connections", defaultValue = "4", description = "(${DEFAULT-VALUE})")
+    @Option(
+            names = "--connections",
+            defaultValue = "4",
+            description = "connections of our own client (${DEFAULT-VALUE})")
     int connections;
 
-    @Option(names = "--alternations", defaultValue = "5", description = "pairs of windows a row (${DEFAULT-VALUE})")
+    @Option(names = "--alternations", defaultValue = "5", description = "pairs of windows per row (${DEFAULT-VALUE})")
     int alternations;
 
     @Option(
             names = "--starts",
             defaultValue = "1",
-            description = "measure rows of windows so many times, each on new servers (${DEFAULT-VALUE})")
+            description = "times to repeat the throughput rows on new servers (${DEFAULT-VALUE})")
     int starts;
 
     @Option(
@@ -87,7 +90,8 @@ final class CompareOptions {
     @Option(
             names = "--max-foreign-percent",
             defaultValue = "10",
-            description = "an alternation with more CPU used by others is measured again (${DEFAULT-VALUE})")
+            description = "CPU share of other processes above which an alternation counts as disturbed"
+                    + " (${DEFAULT-VALUE})")
     double maxForeignPercent;
 
     @Option(
@@ -102,7 +106,7 @@ final class CompareOptions {
     @Nullable
     Integer quietWaitSeconds;
 
-    @Option(names = "--no-freeze", description = "let the server that is not measured idle, instead of stopping it")
+    @Option(names = "--no-freeze", description = "leave the other server running instead of suspending it")
     boolean noFreeze;
 
     @Option(
@@ -120,14 +124,13 @@ final class CompareOptions {
     @Option(
             names = "--snapshot-gigabytes",
             defaultValue = "1",
-            description = "values in the store of the row of snapshots (${DEFAULT-VALUE})")
+            description = "data size for snapshot-1g (${DEFAULT-VALUE})")
     double snapshotGigabytes;
 
     @Option(
             names = "--defrag-gigabytes",
             defaultValue = "5",
-            description =
-                    "values in the store of the row of defragmentations, half of them overwritten (${DEFAULT-VALUE})")
+            description = "data size for defrag-5g, half of it overwritten (${DEFAULT-VALUE})")
     double defragGigabytes;
 
     int snapshotKeys(int valueBytes) {
@@ -196,7 +199,7 @@ final class CompareOptions {
 
     private static void checkGigabytes(double gigabytes) {
         if (!(gigabytes > 0 && gigabytes <= 100)) {
-            throw new IllegalArgumentException("gigabytes: " + gigabytes);
+            throw new IllegalArgumentException("the size must be above 0 and at most 100 gigabytes: " + gigabytes);
         }
     }
 

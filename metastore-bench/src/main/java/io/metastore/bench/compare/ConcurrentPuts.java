@@ -10,13 +10,13 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Puts to a server that does nothing else, and puts while it answers a call that takes long.
+ * Puts to an otherwise idle server, and puts during a long-running call.
  *
- * @param meanwhile may hold errors: a server that stands still refuses puts
+ * @param meanwhile may contain errors, because a blocked server rejects puts
  */
 record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) {
     private static final int IN_FLIGHT = 32;
-    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     static LoadResult warmUp(Loads loads, CompareOptions options) {
         return loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
@@ -27,7 +27,7 @@ record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) 
         LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG)))
                 .orThrow();
         CompletableFuture<LoadResult> called = CompletableFuture.supplyAsync(call, ConcurrentPuts::onThread);
-        LoadResult meanwhile = loads.putWhile(() -> !called.isDone(), BETWEEN_LOOKS, IN_FLIGHT);
+        LoadResult meanwhile = loads.putWhile(() -> !called.isDone(), POLL_INTERVAL, IN_FLIGHT);
         try {
             return new ConcurrentPuts(before, meanwhile, called.join().orThrow());
         } catch (CompletionException e) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Puts beside a long call on etcd and on ours, in turn, as lines of the table of single numbers. */
+/** Adds the {@link ConcurrentPuts} of both servers to the report. */
 final class ConcurrentPutsTable {
     private final String id;
     private final Report report;
@@ -20,13 +20,13 @@ final class ConcurrentPutsTable {
         this.report = report;
     }
 
-    /** That of etcd, then that of ours. */
+    /** Adds one alternation: the baseline's result, then MetaStore's. */
     void add(List<ConcurrentPuts> pair) {
         etcd.add(pair.get(0));
         ours.add(pair.get(1));
     }
 
-    /** What is measured of every row: how puts fared. */
+    /** Adds the throughput and latency of the puts. */
     void addPuts() {
         add("puts/s before", b -> b.before().perSecond(), null);
         add("puts/s meanwhile", b -> b.meanwhile().perSecond(), null);
@@ -35,7 +35,7 @@ final class ConcurrentPutsTable {
         add("p99 meanwhile against before", ConcurrentPuts::p99Times, Goal.atMost(2));
         add("longest put before, ms", b -> b.before().latency().maxMicros() / 1e3, null);
         add("longest put meanwhile, ms", b -> b.meanwhile().latency().maxMicros() / 1e3, null);
-        add("longest time without an answered put, ms", b -> silenceMillis(b.meanwhile()), null);
+        add("longest time without a successful put, ms", b -> silenceMillis(b.meanwhile()), null);
         add("puts failed meanwhile", b -> b.meanwhile().errors(), Goal.atMost(0));
     }
 
@@ -43,7 +43,7 @@ final class ConcurrentPutsTable {
         report.add(new MeasureRow(id, what, spread(etcd, of), spread(ours, of), goal));
     }
 
-    /** Ours against etcd's of the same alternation; etcd's column is 1. */
+    /** Adds MetaStore's ratio to the baseline in the same alternation. */
     void addRatio(String what, ToDoubleFunction<ConcurrentPuts> of, Goal goal) {
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < ours.size(); i++) {

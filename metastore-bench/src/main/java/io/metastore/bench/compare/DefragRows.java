@@ -8,13 +8,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** A defragmentation of a store half of which can be given back, with puts beside it. */
+/** Defragments a store that is half garbage, under concurrent puts. */
 final class DefragRows implements RowGroup {
     private static final String ID = "defrag-5g";
     private static final int VALUE_BYTES = 1_000;
     private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
     private static final Duration LIMIT = Duration.ofMinutes(9);
-    /** What is enough of alternations that take minutes each. */
+    /** Each alternation takes minutes. */
     private static final int MOST_ALTERNATIONS = 3;
 
     @Override
@@ -40,7 +40,7 @@ final class DefragRows implements RowGroup {
         table.addPuts();
     }
 
-    /** Leaves as much that can be given back as there is to keep. */
+    /** Creates as much garbage as there is live data. */
     private static void overwrite(Loads loads) {
         loads.fill(100, 16, FILL_LIMIT).orThrow();
         loads.compact(FILL_LIMIT).orThrow();

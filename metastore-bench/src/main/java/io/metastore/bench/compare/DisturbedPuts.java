@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Rounds in which something happened to a cluster under puts: how long it took, and how long puts took before and meanwhile. */
+/** The duration of a cluster event, and put latency before and during it, over several rounds. */
 final class DisturbedPuts {
     private final List<Double> seconds = new ArrayList<>();
     private final List<Double> before = new ArrayList<>();
@@ -29,7 +29,7 @@ final class DisturbedPuts {
         putsMeanwhile.errorTexts().forEach((text, count) -> errors.merge(text, count, Long::sum));
     }
 
-    /** Adds the rows of a comparison; {@code took} says what the seconds are. */
+    /** Adds the rows to the report; {@code took} labels the duration. */
     static void report(
             Report report, String id, String took, @Nullable Goal tookGoal, DisturbedPuts etcd, DisturbedPuts ours) {
         report.add(row(id, took, etcd.seconds, ours.seconds, tookGoal));

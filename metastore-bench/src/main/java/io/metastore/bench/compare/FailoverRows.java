@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How long no put is acknowledged after the leader of three members was killed. New puts are sent to both others all the time,
- * because one that was under way when the leader died may wait for its own limit.
+ * Measures the write outage after the leader of three members is killed. New puts go to both followers continuously,
+ * because a put that is already in flight may wait for its full timeout.
  */
 final class FailoverRows implements RowGroup {
     private static final String ID = "three-failover";
@@ -65,7 +65,7 @@ final class FailoverRows implements RowGroup {
             members.remove(leader);
             seconds.add(gap(launcher, leader, members));
             ServerLauncher.progress(
-                    String.format(Locale.ROOT, "%s without its leader for %.2f s", program.name(), seconds.get(i)));
+                    String.format(Locale.ROOT, "%s had no leader for %.2f s", program.name(), seconds.get(i)));
             members.add(launcher.restart(leader));
         }
         return seconds;
@@ -104,7 +104,7 @@ final class FailoverRows implements RowGroup {
         probes.shutdown();
         try {
             if (!probes.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-                throw new IllegalStateException("probes without an end");
+                throw new IllegalStateException("probe puts did not complete");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -16,14 +16,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** A fourth member gets a snapshot of 1 GB from three that take puts: how long it takes, and how long puts take meanwhile. */
+/** Installs a 1 GB snapshot on a fourth member, under concurrent puts. */
 final class InstallRows implements RowGroup {
     private static final String ID = "three-install-1g";
     private static final KeySpace KEYS = new KeySpace("bench/key/", 1_000_000);
     private static final int VALUE_BYTES = 1_000;
     private static final int IN_FLIGHT = 32;
     private static final Duration IDLE = Duration.ofSeconds(10);
-    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration LIMIT = Duration.ofMinutes(10);
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
     private static final int SETTLE_SECONDS = 10;
@@ -46,7 +46,7 @@ final class InstallRows implements RowGroup {
         DisturbedPuts seen = new DisturbedPuts();
         ServerProcess leader = launcher.leaderOf(cluster);
         Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
-        // So many to a transaction that etcd's log is cut off behind a snapshot of its own too.
+        // Small transactions create enough entries for etcd to truncate its log too.
         loads.fill(20, 16, Duration.ofMinutes(30)).orThrow();
         loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
                 .orThrow();
@@ -60,12 +60,11 @@ final class InstallRows implements RowGroup {
             ServerProcess added = launcher.startNewMember(program, config);
             long limit = System.nanoTime() + LIMIT.toNanos();
             LoadResult meanwhile = loads.putWhile(
-                    () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, BETWEEN_LOOKS, IN_FLIGHT);
+                    () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, POLL_INTERVAL, IN_FLIGHT);
             added.awaitReady();
             double seconds = added.untilReady().toNanos() / 1e9;
             seen.add(seconds, before, meanwhile);
-            ServerLauncher.progress(
-                    String.format(Locale.ROOT, "%s took a member in within %.1f s", program.name(), seconds));
+            ServerLauncher.progress(String.format(Locale.ROOT, "%s added a member in %.1f s", program.name(), seconds));
             loads.driver().admin(CHANGE_LIMIT).removeMember(id);
             launcher.stop(added);
             launcher.delete(added.dir());

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** 100,000 leases of three members end within one second: when all of them are gone, and how long puts take meanwhile. */
+/** Expires 100,000 leases within one second on three members, under concurrent puts. */
 final class LeaseExpiryRows implements RowGroup {
     private static final String ID = "three-leases-due";
     private static final int LEASES = 100_000;
@@ -23,8 +23,8 @@ final class LeaseExpiryRows implements RowGroup {
     private static final int VALUE_BYTES = 256;
     private static final int IN_FLIGHT = 32;
     private static final Duration IDLE = Duration.ofSeconds(10);
-    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(250);
-    /** Enough to grant all, and to measure puts before they end. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    /** Long enough to grant all leases and measure puts before they expire. */
     private static final Duration UNTIL_DUE = Duration.ofSeconds(60);
 
     private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
@@ -57,7 +57,7 @@ final class LeaseExpiryRows implements RowGroup {
             LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), IDLE))
                     .orThrow();
             if (loads.driver().admin(CALL_LIMIT).leaseCount() != LEASES || System.nanoTime() > due) {
-                throw new IllegalStateException("leases were gone before they were due");
+                throw new IllegalStateException("leases expired before the measurement started");
             }
             loads.putWhile(() -> System.nanoTime() < due, Duration.ofMillis(1), 1);
             long lastDue = due + Duration.ofSeconds(1).toNanos();
@@ -68,11 +68,11 @@ final class LeaseExpiryRows implements RowGroup {
                         gone[0] = loads.driver().admin(CALL_LIMIT).leaseCount() == 0 ? now : 0;
                         return gone[0] == 0 && now - due < LIMIT.toNanos();
                     },
-                    BETWEEN_LOOKS,
+                    POLL_INTERVAL,
                     IN_FLIGHT);
             if (gone[0] == 0 && System.nanoTime() - due < LIMIT.toNanos()) {
                 throw new IllegalStateException(
-                        "the puts on %s broke off: %s".formatted(program.name(), meanwhile.errorTexts()));
+                        "the puts on %s stopped early: %s".formatted(program.name(), meanwhile.errorTexts()));
             }
             double seconds = ((gone[0] == 0 ? System.nanoTime() : gone[0]) - lastDue) / 1e9;
             seen.add(seconds, before, meanwhile);
@@ -87,7 +87,7 @@ final class LeaseExpiryRows implements RowGroup {
                 break;
             }
             ServerLauncher.progress(
-                    String.format(Locale.ROOT, "%s without its leases after %.1f s", program.name(), seconds));
+                    String.format(Locale.ROOT, "%s expired all leases after %.1f s", program.name(), seconds));
         }
         return seen;
     }

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One line of the table of single numbers: a time, a size, a share. The goal is for ours. */
+/** A report line for a single quantity, such as a duration or a size. The goal applies to MetaStore. */
 record MeasureRow(
         String id,
         String what,

@@ -44,7 +44,7 @@ final class MemoryRows implements RowGroup {
         }
         report.add(row("resident after the fill, MiB", filled, null));
         report.add(row("resident after puts and gets, MiB", loaded, Goal.atMost(768)));
-        report.add(row("most resident ever, MiB", peak, null));
+        report.add(row("peak resident, MiB", peak, null));
     }
 
     private static MeasureRow row(String what, List<Double> values, @org.jspecify.annotations.Nullable Goal goal) {

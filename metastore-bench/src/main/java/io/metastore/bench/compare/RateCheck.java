@@ -2,6 +2,7 @@ package io.metastore.bench.compare;
 
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.runner.JitWarmUp;
 import io.metastore.bench.runner.PairedRunner;
 import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.WorkloadScenario;
@@ -14,8 +15,8 @@ import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few short rates of ours beside those of real etcd, in turn. Fails only where ours is below half of etcd's three times
- * in a row: something broke then, since it is usually several times etcd's.
+ * The smoke test's throughput check. It fails only if MetaStore stays below half of etcd's throughput three times in a
+ * row, which indicates a defect, because the usual ratio is well above 1.
  */
 final class RateCheck {
     private static final List<String> WORKLOADS = List.of(
@@ -26,6 +27,7 @@ final class RateCheck {
 
     private static final double LEAST_RATIO = 0.5;
     private static final int ATTEMPTS = 3;
+    private static final Duration WARM_UP_LIMIT = Duration.ofSeconds(4);
 
     private final PairedRunner runner;
     private int round;
@@ -34,7 +36,7 @@ final class RateCheck {
         this.runner = new PairedRunner(List.of(etcd, ours), true);
     }
 
-    /** One case of the outcome for each workload. */
+    /** Adds one test case for each workload. */
     void run(TestReport outcome, PrintWriter out) {
         for (String workload : WORKLOADS) {
             String failure;
@@ -47,7 +49,7 @@ final class RateCheck {
         }
     }
 
-    /** Null: the ratio was high enough once, and is not looked at again. */
+    /** Returns null as soon as one ratio is high enough. */
     static @Nullable String failure(DoubleSupplier ratio) {
         List<Double> low = new ArrayList<>();
         while (low.size() < ATTEMPTS) {
@@ -61,13 +63,19 @@ final class RateCheck {
     }
 
     private double ratio(String workload, PrintWriter out) {
-        List<LoadResult> pair = runner.measure(round++, Duration.ZERO, server -> WorkloadScenario.of(workload)
-                .run(server.endpoint(), server.pid(), "--strict")
-                .orThrow()
-                .summary(ProcessUsage.Memory.UNKNOWN));
+        // On a busy machine, a JVM that is still compiling can be several times slower than etcd.
+        runner.run(round, Duration.ZERO, server -> JitWarmUp.run(WARM_UP_LIMIT, () -> measure(workload, server)));
+        List<LoadResult> pair = runner.measure(round++, Duration.ZERO, server -> measure(workload, server));
         double ratio = pair.get(1).perSecond() / pair.get(0).perSecond();
-        out.println(String.format(Locale.ROOT, "%s: %.2f of etcd's rate", workload, ratio));
+        out.println(String.format(Locale.ROOT, "%s: %.2f of etcd's throughput", workload, ratio));
         out.flush();
         return ratio;
+    }
+
+    private static LoadResult measure(String workload, ServerUnderTest server) {
+        return WorkloadScenario.of(workload)
+                .run(server.endpoint(), server.pid(), "--strict")
+                .orThrow()
+                .summary(ProcessUsage.Memory.UNKNOWN);
     }
 }

@@ -21,15 +21,13 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code smoke}: every workload for a moment against a server of its own. Fails on any error and on any lost event, and
- * where there is a real etcd to be measured right beside it, on rates far below its. Never on a time or a rate alone: what
- * a busy machine does says nothing.
+ * {@code smoke}: runs every workload briefly on a new server. It never fails on an absolute latency or throughput,
+ * because those depend on the machine's load.
  */
 @Command(
         name = "smoke",
-        description =
-                "Starts MetaStore and runs every workload for a moment; fails on any error and any lost event, and on rates"
-                        + " far below those of a real etcd, if there is one.",
+        description = "Starts MetaStore and runs every workload briefly. Fails on any error or lost event, and"
+                + " with --etcd on throughput far below etcd's.",
         mixinStandardHelpOptions = true)
 public final class SmokeCommand implements Callable<Integer> {
     private static final List<String> WORKLOADS = List.of(
@@ -52,22 +50,22 @@ public final class SmokeCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    @Option(names = "--metastore", description = "the program to start; else that of this build, or on PATH")
+    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
     private @Nullable Path metastore;
 
-    @Option(names = "--metastore-arg", description = "one more argument for it; may be repeated")
+    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
     private List<String> metastoreArguments = new ArrayList<>();
 
-    @Option(names = "--etcd", description = "a real etcd to measure beside it; else no rates are looked at")
+    @Option(names = "--etcd", description = "etcd executable; without it, throughput is not checked")
     private @Nullable Path etcd;
 
     @Option(
             names = "--work-dir",
             defaultValue = "metastore-bench-work",
-            description = "for the server's data, which is removed (${DEFAULT-VALUE})")
+            description = "directory for temporary server data (${DEFAULT-VALUE})")
     private Path workDir = Path.of("");
 
-    @Option(names = "--report", description = "file for the outcome, as test reports are written")
+    @Option(names = "--report", description = "JUnit XML result file")
     private @Nullable Path report;
 
     @Override

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** A snapshot of a store of 1 GB, as fast as it comes: alone, and with puts beside it. */
+/** Downloads a 1 GB snapshot, with and without concurrent puts. */
 final class SnapshotRows implements RowGroup {
     private static final String ID = "snapshot-1g";
     private static final int VALUE_BYTES = 1_000;

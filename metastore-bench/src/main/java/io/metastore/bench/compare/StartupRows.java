@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** How long a fresh member takes to say that it is ready, and to its first acknowledged put. */
+/** Measures the time from starting a new member to its ready line and to its first acknowledged put. */
 final class StartupRows implements RowGroup {
     private static final String ID = "startup";
 

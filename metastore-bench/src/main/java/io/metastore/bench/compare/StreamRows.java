@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** RangeStream of 1 GB: how fast, and how much more memory the server holds meanwhile than before. */
+/** Measures the throughput and the server's memory growth during a 1 GB RangeStream. */
 final class StreamRows implements RowGroup {
     private static final String ID = "stream-1g";
     private static final int KEYS = 1_000_000;

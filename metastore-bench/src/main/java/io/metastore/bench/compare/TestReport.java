@@ -8,17 +8,17 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What passed and what failed, in the form in which builds report their tests. */
+/** Test results in JUnit's XML format. */
 final class TestReport {
     private final String suite;
-    /** By case: why it failed, empty if it passed. */
+    /** The failure message of each case; empty if it passed. */
     private final Map<String, String> cases = new LinkedHashMap<>();
 
     TestReport(String suite) {
         this.suite = suite;
     }
 
-    /** No failure: it passed. */
+    /** A null failure means that the case passed. */
     void add(String name, @Nullable String failure) {
         cases.put(name, failure == null ? "" : failure);
     }

@@ -16,9 +16,9 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of the table of throughput and latency.
+ * The throughput and latency results of one scenario.
  *
- * @param starts its alternations, for each time that the servers were started
+ * @param starts the alternations, grouped by server start
  */
 record WindowRow(
         String id,
@@ -28,7 +28,7 @@ record WindowRow(
         @Nullable Goal throughputGoal,
         @Nullable Goal p99Goal) {
 
-    /** What the two sides are called. */
+    /** The names of the two sides. */
     record Names(String first, String second) {}
 
     static List<String> columns(Names names) {
@@ -53,7 +53,7 @@ record WindowRow(
                 "remarks");
     }
 
-    /** With the same row as it came out on other servers. */
+    /** Adds the results of another server start. */
     WindowRow plus(WindowRow more) {
         List<List<Alternation>> all = new ArrayList<>(starts);
         all.addAll(more.starts);
@@ -72,14 +72,15 @@ record WindowRow(
         return ratioOf(result -> result.latency().p99Micros());
     }
 
-    /** Of what an operation costs the server in CPU. */
+    /** Returns the ratio of server CPU per operation. */
     Spread cpuRatio() {
         return ratioOf(LoadResult::serverMicrosPerOperation);
     }
 
     /**
-     * Over the alternations, or over the starts where there are several: no two JVMs compile a program alike, which no number of
-     * alternations evens out. A start counts by the means of its windows, so that what is rare and costs much is in it too.
+     * Takes one sample per alternation, or per start if there are several: JIT compilation differs between JVM runs,
+     * which more alternations cannot average out. A start uses the mean of its windows, so that rare stalls are
+     * included.
      */
     private Spread ratioOf(ToDoubleFunction<LoadResult> figure) {
         List<List<Alternation>> samples = starts.size() > 1
@@ -130,7 +131,7 @@ record WindowRow(
                 remarks());
     }
 
-    /** What the loads told beside the usual, of the last alternation. */
+    /** Returns the load-specific details of the last alternation. */
     private String remarks() {
         List<Alternation> alternations = alternations();
         if (alternations.isEmpty()) {

@@ -2,11 +2,11 @@ package io.metastore.bench.driver;
 
 import java.util.Locale;
 
-/** Which client makes the calls. */
+/** The available clients. */
 public enum ClientKind {
-    /** Ours, which costs so little that it does not dilute what the server does. */
+    /** Our own client, whose low CPU cost does not mask the server's. */
     OWN("connection"),
-    /** etcd's library for Java, which shows what a Java service gets. */
+    /** etcd's Java client, which shows what an application gets. */
     JETCD("jetcd client");
 
     private final String label;
@@ -15,7 +15,7 @@ public enum ClientKind {
         this.label = label;
     }
 
-    /** So many of them, in words. */
+    /** Describes a connection count. */
     public String count(int connections) {
         return String.format(Locale.ROOT, "%d %s%s", connections, label, connections == 1 ? "" : "s");
     }

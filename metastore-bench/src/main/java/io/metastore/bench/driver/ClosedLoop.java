@@ -1,6 +1,6 @@
 package io.metastore.bench.driver;
 
-/** A closed loop: each worker begins its next operation when the last one has ended, up to a number of them. */
+/** Starts each worker's next operation as soon as its previous one completes, up to a limit. */
 final class ClosedLoop implements Pace {
     private final WorkerPool pool;
     private final long operationsPerWorker;

@@ -3,7 +3,7 @@ package io.metastore.bench.driver;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What went wrong, by code and by text. Filled by one thread at a time, read when it is over. */
+/** Error counts by code and by message. Not thread-safe. */
 public final class Errors {
     /** The code for a response that failed its check. */
     static final String WRONG_RESPONSE = "WRONG_ANSWER";
@@ -37,7 +37,7 @@ public final class Errors {
         return byCode;
     }
 
-    /** The first few different texts. */
+    /** Returns the counts of the first few distinct messages. */
     public Map<String, Long> byText() {
         return byText;
     }

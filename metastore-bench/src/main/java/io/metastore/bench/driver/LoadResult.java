@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What one window of a load showed. Latency is that of calls, in a watch that of events. */
+/** The result of one window. Latency is per operation, or per event in a watch load. */
 public record LoadResult(
         String name,
         long operations,
@@ -21,7 +21,7 @@ public record LoadResult(
         ProcessUsage.Memory serverMemory,
         Map<String, Object> more) {
 
-    /** In {@link #more} of puts beside something else: the longest time without one that succeeded, in ms. */
+    /** The key in {@link #more} for the longest time without a successful put, in milliseconds. */
     public static final String LONGEST_SILENCE = "longest_silence_ms";
 
     private static final double LEAST_SHOWN_MICROS = 0.05;
@@ -71,7 +71,7 @@ public record LoadResult(
         return microsPer(cpu.clientNanos(), operations);
     }
 
-    /** By the names of the server's threads, most first; empty if it is not known which process the server is. */
+    /** Returns CPU per operation by thread name, highest first; empty if the server process is unknown. */
     Map<String, Double> threadMicrosPerOperation() {
         Map<String, Double> micros = new LinkedHashMap<>();
         cpu.serverThreads().entrySet().stream()
@@ -113,7 +113,7 @@ public record LoadResult(
         return map;
     }
 
-    /** A few lines for people. */
+    /** Formats the result for the terminal. */
     public String toText() {
         StringBuilder text = new StringBuilder();
         line(

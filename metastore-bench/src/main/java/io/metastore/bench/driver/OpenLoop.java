@@ -3,13 +3,12 @@ package io.metastore.bench.driver;
 import java.util.ArrayDeque;
 
 /**
- * An open loop: operations are due at a fixed rate, whether or not earlier ones have ended. One that finds all workers
- * busy begins late, and its latency counts from when it was due: a slow answer is not hidden by what it kept from being
- * asked (coordinated omission).
+ * Starts operations at a fixed rate. If all workers are busy, an operation starts late and its latency counts from the
+ * time at which it was due, which avoids coordinated omission.
  */
 final class OpenLoop implements Pace {
-    /** Between two looks at the clock. A timer for each of many thousand operations a second would cost more than they do. */
-    private static final long LEAST_TICK_NANOS = 100_000;
+    /** The shortest timer interval. At high rates, a timer for each operation would cost more than the operation. */
+    private static final long MIN_TICK_NANOS = 100_000;
 
     private final WorkerPool pool;
     private final double nanosPerOperation;
@@ -57,7 +56,7 @@ final class OpenLoop implements Pace {
             stop();
             return;
         }
-        pool.schedule(this::tick, Math.max(LEAST_TICK_NANOS, due(begun) - now));
+        pool.schedule(this::tick, Math.max(MIN_TICK_NANOS, due(begun) - now));
     }
 
     private long due(long number) {

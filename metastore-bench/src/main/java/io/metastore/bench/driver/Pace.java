@@ -1,16 +1,16 @@
 package io.metastore.bench.driver;
 
-/** Says when a free worker begins its next operation. One thread at a time. */
+/** Decides when an idle worker starts its next operation. Runs in the client's serial context. */
 interface Pace {
     /** Called once, before any worker is free. */
     void start(long nowNanos);
 
-    /** Begins the worker's next operation, now or later, or ends the worker. */
+    /** Starts the worker's next operation now or later, or marks the worker as done. */
     void free(Worker worker, long nowNanos);
 
-    /** Operations that were due and have not begun. */
+    /** Returns the number of operations that are due but have not started. */
     long overdue();
 
-    /** No more operations: ends the workers that wait for one. */
+    /** Starts no more operations and marks the idle workers as done. */
     void stop();
 }

@@ -1,6 +1,6 @@
 package io.metastore.bench.driver;
 
-/** Lets the driving thread wait between two looks. */
+/** Sleeps between polls on the driving thread. */
 public final class Pause {
     private Pause() {}
 

@@ -4,38 +4,38 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * How many work, and for how long.
+ * The concurrency and length of a run.
  *
- * @param operationsPerWorker 0: as many as the time allows
- * @param time of the load; with a number of operations, the longest they may take
- * @param perSecond operations that are due in a second, over all workers; 0: each worker's follows its last
+ * @param operationsPerWorker 0 to run until the time is up
+ * @param time the duration, or the timeout if the number of operations is fixed
+ * @param perSecond the total rate of an open loop, or 0 for a closed loop
  */
 public record Plan(int workers, long operationsPerWorker, Duration time, double perSecond) {
-    private static final long MOST_OPERATIONS = 1_000_000_000;
+    private static final long MAX_OPERATIONS = 1_000_000_000;
 
     public Plan {
         if (workers < 1 || workers > 1_000_000) {
-            throw new IllegalArgumentException("workers: " + workers);
+            throw new IllegalArgumentException("workers must be 1 to 1000000, not " + workers);
         }
-        if (operationsPerWorker < 0 || operationsPerWorker > MOST_OPERATIONS / workers) {
+        if (operationsPerWorker < 0 || operationsPerWorker > MAX_OPERATIONS / workers) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
                     "operations: %d for each of %d workers, at most %d in all",
                     operationsPerWorker,
                     workers,
-                    MOST_OPERATIONS));
+                    MAX_OPERATIONS));
         }
         if (time.isZero() || time.isNegative()) {
-            throw new IllegalArgumentException("seconds: " + time.toMillis() / 1e3);
+            throw new IllegalArgumentException("duration out of range, in seconds: " + time.toMillis() / 1e3);
         }
         if (!(perSecond >= 0 && perSecond <= 10_000_000)) {
-            throw new IllegalArgumentException("rate: " + perSecond);
+            throw new IllegalArgumentException("the rate must be 0 to 10000000, not " + perSecond);
         }
     }
 
     /** Returns a plan for scripts that finish by themselves. Reaching the timeout is a failure. */
     public static Plan untilDone(int workers, Duration timeout) {
-        return new Plan(workers, MOST_OPERATIONS / Math.max(1, workers), timeout, 0);
+        return new Plan(workers, MAX_OPERATIONS / Math.max(1, workers), timeout, 0);
     }
 
     public boolean endsByTime() {
@@ -46,7 +46,7 @@ public record Plan(int workers, long operationsPerWorker, Duration time, double 
         return perSecond > 0;
     }
 
-    /** Operations of all workers; 0: as many as the time allows. */
+    /** Returns the total number of operations, or 0 if only time limits it. */
     public long operations() {
         if (endsByTime()) {
             return openLoop() ? Math.max(1, (long) (perSecond * time.toNanos() / 1e9)) : 0;

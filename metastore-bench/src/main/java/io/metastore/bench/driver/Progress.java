@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 
-/** How far a load is: a bar that moves on a terminal, a plain line now and then elsewhere. For the driving thread. */
+/** Shows a progress bar on a terminal and periodic lines elsewhere. Driving thread only. */
 public final class Progress {
-    /** The launcher says whether standard error is a terminal: Java has no way to ask that on every JDK. */
+    /** Set by the launcher script, because not every JDK can tell whether standard error is a terminal. */
     private static final String TERMINAL = "metastore.bench.terminal";
 
     private static final long LINE_NANOS = Duration.ofSeconds(5).toNanos();
@@ -35,7 +35,7 @@ public final class Progress {
         return Boolean.getBoolean(TERMINAL);
     }
 
-    /** Operations 0: the load goes on until the time is over. */
+    /** A total of 0 means that the run is limited by time. */
     public void begin(String load, long totalOperations, Duration time) {
         name = load;
         operations = totalOperations;
@@ -74,7 +74,7 @@ public final class Progress {
     }
 
     private void bar(String text) {
-        // Blanks cover what is left of a longer line.
+        // Spaces erase the rest of a longer previous line.
         out.print('\r' + text + " ".repeat(Math.max(0, shownCharacters - text.length())));
         out.flush();
         shownCharacters = text.length();

@@ -10,14 +10,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** How a load went on: rate, latency and the server's CPU, one short interval after another. For the driving thread. */
+/** Records throughput, latency and server CPU in short intervals. Driving thread only. */
 final class Timeline {
     private static final Duration LEAST = Duration.ofMillis(200);
-    /** In a load without a known end. */
+    /** The interval for a run of unknown duration. */
     private static final Duration USUAL = Duration.ofMillis(500);
 
     private static final int INTERVALS = 60;
-    private static final int MOST_INTERVALS = 1_000;
+    private static final int MAX_INTERVALS = 1_000;
 
     private final LoadTarget target;
     private final EtcdClient client;
@@ -38,9 +38,9 @@ final class Timeline {
         this.last = start;
     }
 
-    /** Ends the interval if it has been long enough. */
+    /** Closes the current interval if it is due. */
     void update() {
-        if (System.nanoTime() - last.atNanos() >= stepNanos && intervals.size() < MOST_INTERVALS) {
+        if (System.nanoTime() - last.atNanos() >= stepNanos && intervals.size() < MAX_INTERVALS) {
             CpuSample now = target.sample();
             Latency latency = client.call(recorder::cutInterval);
             CpuSample.Use use = last.until(now);

@@ -14,7 +14,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** {@code load KIND}: one load against one server, one result. Fails if anything went wrong on the way. */
+/** {@code load KIND}: runs one load against a running server. Fails on any error. */
 @Command(
         name = "load",
         description = "Drives one kind of load against an etcd v3 endpoint.",
@@ -57,7 +57,7 @@ public final class LoadCommand {
     @Command(description = "ranges of many keys each")
     int range(
             @Mixin LoadOptions options,
-            @Option(names = "--page-keys", defaultValue = "10000", description = "keys a reply (${DEFAULT-VALUE})")
+            @Option(names = "--page-keys", defaultValue = "10000", description = "keys per response (${DEFAULT-VALUE})")
                     int pageKeys) {
         return run(options, loads -> loads.range(pageKeys, options.plan()));
     }
@@ -75,14 +75,15 @@ public final class LoadCommand {
         return run(options, loads -> loads.count(pageKeys, options.plan()));
     }
 
-    @Command(description = "watchers, and puts that they see")
+    @Command(description = "puts to watched prefixes; counts the events")
     int watch(
             @Mixin LoadOptions options,
-            @Option(names = "--watchers", defaultValue = "100", description = "(${DEFAULT-VALUE})") int watchers,
+            @Option(names = "--watchers", defaultValue = "100", description = "number of watchers (${DEFAULT-VALUE})")
+                    int watchers,
             @Option(
                             names = "--prefixes",
                             defaultValue = "1",
-                            description = "prefixes that they are spread over (${DEFAULT-VALUE})")
+                            description = "number of watched prefixes (${DEFAULT-VALUE})")
                     int prefixes,
             @Option(names = "--streams", defaultValue = "0", description = "watch streams; 0: one each, at most 1000")
                     int streams) {
@@ -95,7 +96,7 @@ public final class LoadCommand {
     @Command(description = "puts every key of the key space once")
     int fill(
             @Mixin LoadOptions options,
-            @Option(names = "--batch", defaultValue = "100", description = "puts a transaction (${DEFAULT-VALUE})")
+            @Option(names = "--batch", defaultValue = "100", description = "puts per transaction (${DEFAULT-VALUE})")
                     int batch) {
         options.fill = false;
         return run(options, loads -> loads.fill(batch, options.inFlight, FILL_LIMIT));
@@ -104,9 +105,13 @@ public final class LoadCommand {
     @Command(description = "leases: granted and revoked, or kept alive")
     int lease(
             @Mixin LoadOptions options,
-            @Option(names = "--keep-alive", description = "keep-alives of this many leases instead", defaultValue = "0")
+            @Option(
+                            names = "--keep-alive",
+                            description = "renew this many leases instead of granting and revoking",
+                            defaultValue = "0")
                     int keepAlive,
-            @Option(names = "--ttl", defaultValue = "600", description = "seconds (${DEFAULT-VALUE})") long ttl) {
+            @Option(names = "--ttl", defaultValue = "600", description = "lease TTL in seconds (${DEFAULT-VALUE})")
+                    long ttl) {
         return run(
                 options,
                 loads -> keepAlive > 0

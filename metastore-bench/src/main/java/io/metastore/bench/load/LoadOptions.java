@@ -28,28 +28,25 @@ public final class LoadOptions {
             description = "calls in flight, over all connections (${DEFAULT-VALUE})")
     int inFlight;
 
-    @Option(names = "--value-bytes", defaultValue = "256", description = "bytes of a value (${DEFAULT-VALUE})")
+    @Option(names = "--value-bytes", defaultValue = "256", description = "value size (${DEFAULT-VALUE})")
     int valueBytes;
 
-    @Option(names = "--keys", defaultValue = "100000", description = "keys of the key space (${DEFAULT-VALUE})")
+    @Option(names = "--keys", defaultValue = "100000", description = "number of keys (${DEFAULT-VALUE})")
     int keys;
 
-    @Option(
-            names = "--key-prefix",
-            defaultValue = "bench/key/",
-            description = "what keys begin with (${DEFAULT-VALUE})")
+    @Option(names = "--key-prefix", defaultValue = "bench/key/", description = "key prefix (${DEFAULT-VALUE})")
     String keyPrefix = "";
 
     @Option(names = "--seconds", defaultValue = "10", description = "length of the measurement (${DEFAULT-VALUE})")
     double seconds;
 
-    @Option(names = "--warmup-seconds", defaultValue = "3", description = "load before it (${DEFAULT-VALUE})")
+    @Option(
+            names = "--warmup-seconds",
+            defaultValue = "3",
+            description = "warm-up before the measurement (${DEFAULT-VALUE})")
     double warmupSeconds;
 
-    @Option(
-            names = "--server-pid",
-            split = ",",
-            description = "processes whose CPU, also by thread, and memory to show")
+    @Option(names = "--server-pid", split = ",", description = "server processes whose CPU and memory to report")
     List<Long> serverPids = new ArrayList<>();
 
     @Option(names = "--fill", description = "put every key of the key space first")
@@ -60,7 +57,7 @@ public final class LoadOptions {
 
     LoadTarget target() {
         if (connections < 1 || connections > 10_000) {
-            throw new IllegalArgumentException("connections: " + connections);
+            throw new IllegalArgumentException("connections must be 1 to 10000, not " + connections);
         }
         return new LoadTarget(
                 new ClientEventLoop(),
@@ -84,7 +81,7 @@ public final class LoadOptions {
 
     private static Duration seconds(double seconds) {
         if (!(seconds >= 0 && seconds <= 86_400)) {
-            throw new IllegalArgumentException("seconds: " + seconds);
+            throw new IllegalArgumentException("duration out of range, in seconds: " + seconds);
         }
         return Duration.ofNanos((long) (seconds * 1e9));
     }

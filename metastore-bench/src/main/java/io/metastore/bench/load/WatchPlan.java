@@ -2,7 +2,7 @@ package io.metastore.bench.load;
 
 import java.util.Locale;
 
-/** Who watches what: watchers spread evenly over prefixes and over streams; each put goes to the next prefix. */
+/** Spreads watchers evenly over prefixes and streams. Puts rotate over the prefixes. */
 public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes) {
     private static final int KEYS_PER_PREFIX = 100;
 
@@ -17,7 +17,7 @@ public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes)
         }
         if (valueBytes < Long.BYTES) {
             throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "a watched value holds its time, %d bytes", Long.BYTES));
+                    String.format(Locale.ROOT, "a watched value needs at least %d bytes", Long.BYTES));
         }
     }
 

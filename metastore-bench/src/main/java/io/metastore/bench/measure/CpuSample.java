@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** CPU time used up to one moment: by the server and its threads, by this process, by all that runs on the machine. */
+/** The cumulative CPU time of the server and its threads, this process, and the whole machine. */
 public record CpuSample(
         long atNanos, long serverNanos, long clientNanos, long machineNanos, Map<String, Long> serverThreads) {
     private static final long NANOS_PER_TICK = 10_000_000;
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
     /**
-     * What was used between two samples. Foreign: by neither client nor server, as a share of the whole machine. Threads of the
-     * server that have one name but for a number count together.
+     * The CPU time between two samples. The foreign share is the fraction of the machine used by neither client nor
+     * server. Server threads whose names differ only by a number are summed.
      */
     public record Use(
             long nanos, long serverNanos, long clientNanos, double foreignShare, Map<String, Long> serverThreads) {
@@ -24,7 +24,7 @@ public record CpuSample(
         }
     }
 
-    /** Without processes: the server is not on this machine, or nobody said where. */
+    /** Takes a sample. The list is empty if the server is remote or its process is unknown. */
     public static CpuSample take(List<Long> serverPids) {
         Map<String, Long> threads = new HashMap<>();
         for (long pid : serverPids) {
@@ -44,7 +44,7 @@ public record CpuSample(
         long client = later.clientNanos - clientNanos;
         long foreign = Math.max(0, later.machineNanos - machineNanos - server - client);
         Map<String, Long> threads = new TreeMap<>(later.serverThreads);
-        // A thread that has ended leaves its name less than it had: nothing was used that we know of.
+        // The sum for a name drops when one of its threads exits.
         threads.replaceAll((name, used) -> Math.max(0, used - serverThreads.getOrDefault(name, 0L)));
         return new Use(nanos, server, client, nanos == 0 ? 0 : (double) foreign / nanos / PROCESSORS, threads);
     }

@@ -2,7 +2,7 @@ package io.metastore.bench.measure;
 
 import java.util.List;
 
-/** Pieces of markdown. */
+/** Markdown tables and lists. */
 public final class Markdown {
     private Markdown() {}
 
@@ -16,7 +16,7 @@ public final class Markdown {
 
     private static void line(StringBuilder out, List<String> cells) {
         out.append('|');
-        // A bar or a line break in an error's text would end the cell.
+        // A pipe or line break in an error message would end the cell.
         cells.forEach(cell -> out.append(' ')
                 .append(cell.replace("|", "\\|").replaceAll("\\s+", " "))
                 .append(" |"));

@@ -2,7 +2,7 @@ package io.metastore.bench.measure;
 
 import java.util.Locale;
 
-/** Numbers as people read them: three or four digits that count. */
+/** Formats numbers with about three significant digits. */
 public final class Numbers {
     private Numbers() {}
 
@@ -17,7 +17,7 @@ public final class Numbers {
         return String.format(Locale.ROOT, format, value);
     }
 
-    /** The median, with the least and the most if there were several. */
+    /** Formats the median, followed by the range if there is one. */
     public static String text(Spread spread) {
         return spread.least() == spread.most()
                 ? text(spread.median())

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Locale;
 
-/** The middle, the least and the most of some numbers. */
+/** The median, minimum and maximum of a sample. */
 public record Spread(double median, double least, double most) {
     public static final Spread NONE = new Spread(0, 0, 0);
 

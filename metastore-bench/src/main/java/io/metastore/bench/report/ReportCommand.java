@@ -26,8 +26,8 @@ import picocli.CommandLine.Spec;
 /** {@code report}: measures everything and writes the performance report, or writes it again from what was recorded. */
 @Command(
         name = "report",
-        description = "Measures MetaStore, and real etcd in alternation where there is one, and writes the performance"
-                + " report: markdown, charts, a page of HTML and all figures as JSON.",
+        description = "Measures MetaStore, alternating with etcd if available, and writes the performance"
+                + " report as Markdown, HTML, charts and JSON.",
         mixinStandardHelpOptions = true)
 public final class ReportCommand implements Callable<Integer> {
     private static final long QUOTA_BYTES = 16L << 30;

@@ -43,7 +43,7 @@ record ReportFiles(Path markdown) {
                 InputStream json = figures.toString().endsWith(GZIP) ? new GZIPInputStream(file) : file) {
             return Recording.read(new String(json.readAllBytes(), StandardCharsets.UTF_8));
         } catch (ZipException | EOFException e) {
-            throw new IllegalArgumentException(figures + " is no whole gzip file", e);
+            throw new IllegalArgumentException(figures + " is not a complete gzip file", e);
         }
     }
 

@@ -14,15 +14,15 @@ import picocli.CommandLine.Option;
 
 /** What may be said about a report. */
 final class ReportOptions {
-    @Option(names = "--quick", description = "two rounds a row, for a first look")
+    @Option(names = "--quick", description = "two rounds per row")
     boolean quick;
 
-    @Option(names = "--full", description = "more rounds, and five minutes of sustained load a round")
+    @Option(names = "--full", description = "more rounds, with five minutes of sustained load in each")
     boolean full;
 
     @Option(
             names = "--repeat-seconds",
-            description = "for each row, in which those that scatter most are measured again (30; quick 0, full 120)")
+            description = "time budget per row for repeating the noisiest rows (30; quick 0, full 120)")
     @Nullable
     Integer repeatSeconds;
 
@@ -30,61 +30,59 @@ final class ReportOptions {
     @Nullable
     String profile;
 
-    @Option(
-            names = "--etcd",
-            description = "the etcd program; else etcd in the directory METASTORE_ETCD_BIN, or on PATH")
+    @Option(names = "--etcd", description = "etcd executable (default: in METASTORE_ETCD_BIN, or from PATH)")
     @Nullable
     Path etcd;
 
     @Option(names = "--no-etcd", description = "measure MetaStore alone")
     boolean noEtcd;
 
-    @Option(names = "--metastore", description = "the program to measure; else that of this build, or on PATH")
+    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
     @Nullable
     Path metastore;
 
-    @Option(names = "--etcd-arg", description = "one more argument for etcd; may be repeated")
+    @Option(names = "--etcd-arg", description = "extra argument for etcd; repeatable")
     List<String> etcdArguments = new ArrayList<>();
 
-    @Option(names = "--metastore-arg", description = "one more argument for ours; may be repeated")
+    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
     List<String> metastoreArguments = new ArrayList<>();
 
     @Option(
             names = "--endpoint",
-            description =
-                    "host:port of a MetaStore that runs already, measured alone; its history is compacted, and its keys below /metastore-bench/ are deleted")
+            description = "host:port of a running MetaStore to measure alone; compacts its history and deletes its"
+                    + " keys under /metastore-bench/")
     @Nullable
     String endpoint;
 
-    @Option(names = "--server-pid", defaultValue = "0", description = "its process, whose CPU and memory to show")
+    @Option(names = "--server-pid", defaultValue = "0", description = "server process whose CPU and memory to report")
     long serverPid;
 
-    @Option(names = "--only", split = ",", description = "measure only rows whose id begins so; the others say so")
+    @Option(names = "--only", split = ",", description = "measure only the rows with these ID prefixes")
     List<String> only = new ArrayList<>();
 
     @Option(
             names = "--work-dir",
             defaultValue = "metastore-bench-work",
-            description = "on the disk to measure (${DEFAULT-VALUE})")
+            description = "directory for temporary server data (${DEFAULT-VALUE})")
     Path workDir = Path.of("");
 
     @Option(
             names = "--out",
             defaultValue = "docs/performance-report.md",
-            description = "the report; charts, page and figures go beside it (${DEFAULT-VALUE})")
+            description = "Markdown file; the other files are written next to it (${DEFAULT-VALUE})")
     Path out = Path.of("");
 
-    @Option(names = "--from", description = "write the report from these recorded figures, and measure nothing")
+    @Option(names = "--from", description = "render the report from these recorded figures without measuring")
     @Nullable
     Path from;
 
-    @Option(names = "--against", description = "the figures of an earlier run: prints how far each ratio is from its")
+    @Option(names = "--against", description = "recorded figures of an earlier run to compare each ratio with")
     @Nullable
     Path against;
 
     void check() {
         if ((quick ? 1 : 0) + (full ? 1 : 0) + (profile == null ? 0 : 1) > 1) {
-            throw new IllegalArgumentException("one of --quick and --full");
+            throw new IllegalArgumentException("--quick and --full cannot be combined");
         }
         if (endpoint != null && (etcd != null || metastore != null)) {
             throw new IllegalArgumentException("--endpoint is measured alone: without --etcd and --metastore");
@@ -93,7 +91,7 @@ final class ReportOptions {
             throw new IllegalArgumentException("--repeat-seconds from 0 to 86400, not " + repeatSeconds);
         }
         if (etcd != null && noEtcd) {
-            throw new IllegalArgumentException("--etcd or --no-etcd");
+            throw new IllegalArgumentException("--etcd and --no-etcd cannot be combined");
         }
         for (Path figures : Arrays.asList(from, against)) {
             if (figures != null && !Files.isReadable(figures)) {

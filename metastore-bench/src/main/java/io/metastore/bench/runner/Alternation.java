@@ -4,10 +4,10 @@ import io.metastore.bench.driver.LoadResult;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** Two windows, one right after the other; ratios are the second to the first. */
+/** Two consecutive windows, one on each server. A ratio is the second server's figure divided by the first's. */
 public record Alternation(LoadResult first, LoadResult second) {
 
-    /** Of a figure's means in these alternations; 0 where that of the first side is. */
+    /** Returns the ratio of a figure's means, or 0 if the denominator is 0. */
     public static double ratio(List<Alternation> some, ToDoubleFunction<LoadResult> figure) {
         double below = some.stream().map(Alternation::first).mapToDouble(figure).sum();
         double above =
@@ -15,7 +15,7 @@ public record Alternation(LoadResult first, LoadResult second) {
         return below == 0 ? 0 : above / below;
     }
 
-    /** The share of the machine that others used in the worse of the two. */
+    /** Returns the higher of the two windows' CPU shares used by other processes. */
     public double foreignShare() {
         return Math.max(first.cpu().foreignShare(), second.cpu().foreignShare());
     }

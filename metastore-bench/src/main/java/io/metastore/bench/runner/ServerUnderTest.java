@@ -12,11 +12,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server that the rows are measured on; of a cluster the leader.
+ * A server being measured; for a cluster, its leader.
  *
- * @param cluster null: the server was running before, and goes on running
- * @param process null as well
- * @param pid 0: unknown
+ * @param pid 0 if unknown
+ * @param cluster null for a server that this tool did not start, which is never suspended
+ * @param process null in the same case
  */
 public record ServerUnderTest(
         String name,
@@ -49,7 +49,7 @@ public record ServerUnderTest(
         return process == null ? Optional.empty() : Optional.of(process.gcLog());
     }
 
-    /** What its process has used up to now. */
+    /** Returns the resource usage of the process so far. */
     public Map<String, Object> resources() {
         Map<String, Object> now = new LinkedHashMap<>();
         if (pid != 0) {

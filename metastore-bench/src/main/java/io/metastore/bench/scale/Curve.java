@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What grows, and what is measured at each of its sizes, on a server that holds nothing else. */
+/** A dimension that grows, and the measurements at each size, each on a new server. */
 enum Curve {
     /** Keys with values of 100 bytes: puts and gets at random, and the first page of all keys with their count. */
     KEYS(10_000, 100_000, 1_000_000, 10_000_000, 100_000_000) {

@@ -22,10 +22,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code scale}: what an operation costs MetaStore as there is more of something, as a table. */
+/** {@code scale}: prints the cost of an operation as one dimension grows. */
 @Command(
         name = "scale",
-        description = "Starts MetaStore anew for each size of what grows, and prints what an operation costs there.",
+        description =
+                "Measures the cost of an operation at growing sizes, on a new MetaStore server for each" + " size.",
         mixinStandardHelpOptions = true)
 public final class ScaleCommand implements Callable<Integer> {
     private static final long QUOTA_BYTES = 64L << 30;
@@ -40,34 +41,40 @@ public final class ScaleCommand implements Callable<Integer> {
             description = "keys, values, connections, watchers, leases, revisions; else all")
     private List<String> curves = new ArrayList<>();
 
-    @Option(names = "--most", defaultValue = "10000000", description = "no sizes above this (${DEFAULT-VALUE})")
+    @Option(names = "--most", defaultValue = "10000000", description = "largest size (${DEFAULT-VALUE})")
     private long most;
 
     @Option(
             names = "--curve-seconds",
             defaultValue = "400",
-            description = "a size that would take a curve beyond this time is left out, and said (${DEFAULT-VALUE})")
+            description = "time budget per curve; sizes that exceed it are reported as left out (${DEFAULT-VALUE})")
     private int curveSeconds;
 
-    @Option(names = "--window-seconds", defaultValue = "2", description = "(${DEFAULT-VALUE})")
+    @Option(
+            names = "--window-seconds",
+            defaultValue = "2",
+            description = "length of each measurement (${DEFAULT-VALUE})")
     private double windowSeconds;
 
-    @Option(names = "--warmup-seconds", defaultValue = "15", description = "before each window (${DEFAULT-VALUE})")
+    @Option(
+            names = "--warmup-seconds",
+            defaultValue = "15",
+            description = "warm-up before the measurement (${DEFAULT-VALUE})")
     private double warmupSeconds;
 
-    @Option(names = "--metastore", description = "the program to start; else that of this build, or on PATH")
+    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
     private @Nullable Path metastore;
 
-    @Option(names = "--metastore-arg", description = "one more argument for it; may be repeated")
+    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
     private List<String> metastoreArguments = new ArrayList<>();
 
     @Option(
             names = "--work-dir",
             defaultValue = "metastore-bench-work",
-            description = "on the disk to measure (${DEFAULT-VALUE})")
+            description = "directory for temporary server data (${DEFAULT-VALUE})")
     private Path workDir = Path.of("");
 
-    @Option(names = "--json", description = "file for the numbers")
+    @Option(names = "--json", description = "JSON result file")
     private @Nullable Path json;
 
     @Override
@@ -77,7 +84,8 @@ public final class ScaleCommand implements Callable<Integer> {
         ServerProgram program;
         try {
             if (!(windowSeconds > 0 && windowSeconds <= 600 && warmupSeconds >= 0 && warmupSeconds <= 600)) {
-                throw new IllegalArgumentException("seconds: %s, %s".formatted(windowSeconds, warmupSeconds));
+                throw new IllegalArgumentException(
+                        "duration out of range, in seconds: %s, %s".formatted(windowSeconds, warmupSeconds));
             }
             chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();

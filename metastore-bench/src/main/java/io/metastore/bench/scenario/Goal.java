@@ -2,7 +2,7 @@ package io.metastore.bench.scenario;
 
 import java.util.Locale;
 
-/** What a number is to be: at least, or at most. */
+/** A lower or upper bound that a result should meet. */
 public record Goal(boolean atLeast, double bound) {
     public static Goal atLeast(double bound) {
         return new Goal(true, bound);

@@ -3,13 +3,13 @@ package io.metastore.bench.scenario;
 import java.util.List;
 
 /**
- * How much is measured.
+ * The durations and sizes of a report.
  *
- * @param rounds how often a row is measured on each server, in alternation
- * @param curveRounds the same of the rows that make a curve
- * @param repeatSeconds for each row, in which those that scatter most are measured again
- * @param percent of the published number of operations, in workloads that end by number
- * @param forks of each JMH benchmark; 0: none are run
+ * @param rounds the alternations per row
+ * @param curveRounds the alternations per point of a curve
+ * @param repeatSeconds the time budget per row for repeating the noisiest rows
+ * @param percent the share of the published operation count, for workloads with a fixed count
+ * @param forks the forks per JMH benchmark; 0 skips JMH
  */
 public record Profile(
         String name,
@@ -29,7 +29,7 @@ public record Profile(
 
     private static final List<Integer> VALUE_BYTES = List.of(100, 1_024, 10_240, 102_400, 1_048_576);
 
-    /** A few seconds: shows that all of it works, and measures nothing. */
+    /** A functional check that takes a few seconds. Its figures are meaningless. */
     public static final Profile MOMENT = new Profile(
             "moment", 1, 1, 0, 0.1, 0.5, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
 
@@ -87,7 +87,7 @@ public record Profile(
         valueBytes = List.copyOf(valueBytes);
     }
 
-    /** That share of a published number, at least one. */
+    /** Scales a published operation count, to at least 1. */
     public int share(int published) {
         return Math.max(1, published * percent / 100);
     }

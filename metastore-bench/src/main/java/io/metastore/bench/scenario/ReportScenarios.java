@@ -8,15 +8,15 @@ import java.util.Locale;
 public final class ReportScenarios {
     public static final List<String> OPERATIONS = List.of("put", "get", "delete", "range", "txn", "lease");
 
-    /** Events that do not wait for one client's flushes. */
+    /** The watch row with concurrent writers, whose events do not wait for one client's fsyncs. */
     public static final String BUSY_WATCH = "w4-busy";
 
-    /** Keys of a curve, over all clients: many enough that they do not meet. */
+    /** The total number of keys, large enough to avoid contention between clients. */
     private static final int CURVE_KEYS = 100_000;
 
     private ReportScenarios() {}
 
-    /** On one member, with small values. */
+    /** Returns the single-member rows with small values. */
     public static List<WorkloadScenario> of(Profile profile) {
         List<WorkloadScenario> rows = new ArrayList<>();
         for (String operation : List.of("put", "get", "lease", "txn")) {
@@ -28,7 +28,7 @@ public final class ReportScenarios {
         return rows;
     }
 
-    /** On one member, after all else: large values leave gigabytes of heap behind, and with them another pace of collections. */
+    /** Returns the value-size rows. They run last, because large values grow the heap and change the GC frequency. */
     public static List<WorkloadScenario> ofValueSizes(Profile profile) {
         List<WorkloadScenario> rows = new ArrayList<>();
         String time = seconds(profile.singleSeconds());
@@ -49,7 +49,7 @@ public final class ReportScenarios {
         return rows;
     }
 
-    /** On three members; their leader is called. */
+    /** Returns the three-member rows, which call the leader. */
     public static List<WorkloadScenario> ofThree(Profile profile) {
         List<WorkloadScenario> rows = new ArrayList<>();
         for (String operation : List.of("put", "get", "txn")) {
@@ -89,7 +89,7 @@ public final class ReportScenarios {
                 "w6", String.format(Locale.ROOT, "W6 --ops=%d --physical", profile.share(2_000)), rounds));
     }
 
-    /** Short: what is measured most is the client. Its JVM compiles it for longer than the servers take to be warm. */
+    /** These rows are short because the client dominates them. It needs a longer warm-up than the servers. */
     private static void throughJetcd(Profile profile, List<WorkloadScenario> rows) {
         String client = " --client=jetcd --warmup-seconds=" + 2 * profile.warmupSeconds();
         String time = seconds(profile.mixedSeconds()) + client;

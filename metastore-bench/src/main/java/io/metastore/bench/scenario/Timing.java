@@ -4,8 +4,8 @@ package io.metastore.bench.scenario;
 public enum Timing {
     /** Long windows after a fixed warm-up, repeated if other processes disturb them. */
     LONG(4, 1, 24),
-    SMALL_REQUESTS(1, 0.1, 20),
-    APPLICATION(0.6, 0.05, 6),
+    SMALL_REQUESTS(1, 0.1, 15),
+    APPLICATION(0.6, 0.05, 4),
     /** One operation can outlast the window, so a lead would double the time. */
     BULK(0.6, 0, 3),
     SWEEP(0.2, 0.02, 3);

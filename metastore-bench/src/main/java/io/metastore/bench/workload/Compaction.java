@@ -19,7 +19,7 @@ final class Compaction {
     private final Session session;
     private final int keys;
     private final Duration limit;
-    /** Of the newest put; one thread at a time, until the load is over. */
+    /** The revision of the latest put. */
     private long revision;
 
     private Compaction(Session session, int keys, Duration limit) {
@@ -28,7 +28,7 @@ final class Compaction {
         this.limit = limit;
     }
 
-    /** Physical: a compaction that is answered when the old revisions are gone, not when they are out of reach. */
+    /** A physical compaction responds only after the old revisions are removed. */
     static WorkloadResult run(Session session, int keys, boolean physical, Duration limit, double allowedErrorPercent) {
         Compaction workload = new Compaction(session, keys, limit);
         List<Phase> phases = List.of(

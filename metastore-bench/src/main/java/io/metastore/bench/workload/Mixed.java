@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * W3: of ten workers four put, four get, one ranges and one deletes. What is done most is what is fastest, so the sum of
- * all says little: the rates stand apart.
+ * W3: of ten workers, four put, four get, one reads ranges and one deletes. The fastest kind dominates the total, so
+ * each is also reported separately.
  */
 final class Mixed {
-    /** How much of a mixture it is. */
+    /** The variants of the workload. */
     enum Mode {
         /** As published: a range reads the whole prefix, which grows with every put. A faster server has more to read. */
         EXACT,
@@ -48,7 +48,7 @@ final class Mixed {
                     String.format(Locale.ROOT, "workers: %d, not a multiple of 10", plan.workers()));
         }
         if (mode != Mode.RATIO && plan.openLoop()) {
-            // Which worker is free decides what is asked: under load the mixture would shift to what is fast.
+            // Idle workers take the next operation, so under load fixed roles would shift the mix to the fast kinds.
             throw new IllegalArgumentException("a fixed rate needs --mode=ratio: roles do not make a fixed mixture");
         }
         Phase phase = session.run("W3", plan, new Mixed(session, mode).scripts(plan.workers()));

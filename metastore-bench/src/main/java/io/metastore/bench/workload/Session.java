@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** What every workload needs: the server and who calls it, the prefix of all its keys, and where progress is shown. */
+/** The target, client, key prefix and progress display of a workload. */
 record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress progress) {
 
     byte[] key(String name) {
@@ -30,7 +30,7 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return target.connect(client);
     }
 
-    /** One load on connections of its own. */
+    /** Runs one phase on new connections. */
     Phase run(String name, Plan plan, List<Script> scripts) {
         try (EtcdClient open = connect()) {
             return run(name, plan, scripts, open);
@@ -41,14 +41,14 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return new WorkerPool(target, open, plan).showing(progress).run(name, scripts);
     }
 
-    /** Where and how it ran, for the title. */
+    /** Describes the client and pacing for the title. */
     String conditions(Plan plan) {
         String pace =
                 plan.openLoop() ? String.format(Locale.ROOT, "open loop at %.0f/s", plan.perSecond()) : "closed loop";
         return "%s, %s, %s".formatted(client.count(target.connectionCount()), pace, target.endpoint());
     }
 
-    /** What it cost; of the server only if its process is known. */
+    /** Returns the CPU cost, including the server's if its process is known. */
     Map<String, Object> cost(Phase phase) {
         Map<String, Object> cost = new LinkedHashMap<>();
         cost.put("seconds", Numbers.rounded(phase.cpu().nanos() / 1e9));
@@ -61,7 +61,7 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         return cost;
     }
 
-    /** How it stands now; empty if its process is not known. */
+    /** Returns the server's memory usage; empty if its process is unknown. */
     Map<String, Object> server() {
         return target.serverPids().isEmpty()
                 ? Map.of()

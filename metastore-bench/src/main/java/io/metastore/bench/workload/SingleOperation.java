@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 
 /** One kind of operation over and over, as a micro-benchmark does it, but from outside: the same for every server. */
 final class SingleOperation {
-    /** What is done. */
+    /** The operation to repeat. */
     enum Operation {
         PUT,
         GET,
@@ -22,7 +22,7 @@ final class SingleOperation {
         DELETE,
         /** A hundred keys with their values. */
         RANGE,
-        /** Create if absent, of a key that is. */
+        /** A create-if-absent transaction. */
         TXN,
         /** A grant, a put under the lease, and its revocation. */
         LEASE

@@ -9,8 +9,8 @@ import java.util.Collections;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Lets the JVM compile a client library before anything is counted, as it has long done in a service: cold, jetcd does a
- * small part of what it does later. Our own client is too small for that to show.
+ * Lets the JIT compile jetcd before a measurement, as it has in a long-running service. Cold jetcd is several times
+ * slower; our own client is too small to need this.
  */
 final class WarmUp {
     private static final int WORKERS = 20;

@@ -16,14 +16,13 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * W4: many layout over few streams, and puts that each know their layout. Every event must come, once and in order;
- * what is timed ends with the last of them, not with a sleep.
+ * W4: puts to watched keys. Every event must arrive once and in order, and the measurement lasts until the last one.
  */
 final class WatchScale {
     /**
-     * Who watches what.
+     * The watchers and their streams.
      *
-     * @param sharedPrefix all watch the prefix of all keys, else each a key of its own
+     * @param sharedPrefix whether all watch one prefix instead of one key each
      */
     record Layout(int count, int streams, boolean sharedPrefix) {
         Layout {

@@ -17,10 +17,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code workload W1} to {@code W6}: fails on more errors than allowed, on lost events, on what does not end. */
+/** {@code workload W1} to {@code W6}: fails on too many errors, on lost events and on a timeout. */
 @Command(
         name = "workload",
-        description = "Runs one of six whole workloads against an etcd v3 endpoint, beside its published figures.",
+        description = "Runs a workload against an etcd v3 endpoint and prints the figures that axfor/MetaStore"
+                + " published for it.",
         mixinStandardHelpOptions = true)
 public final class WorkloadCommand {
     @Spec
@@ -34,7 +35,7 @@ public final class WorkloadCommand {
         return lastResult;
     }
 
-    @Command(name = "W1", description = "large scale: 50 workers, each 1000 times a put and a get of the same key")
+    @Command(name = "W1", description = "large scale: 50 workers each put and get 1000 keys")
     int largeScale(@Mixin WorkloadOptions options) {
         return run(
                 options,
@@ -53,8 +54,9 @@ public final class WorkloadCommand {
                             names = "--mode",
                             defaultValue = "CAPPED",
                             description =
-                                    "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}). Exact: ranges read all keys ever put. Capped:"
-                                            + " keys are used again, a range reads 1000. Ratio: each worker draws, 40/40/10/10.")
+                                    "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}). Exact: ranges read every key ever put."
+                                            + " Capped: keys are reused and a range reads 1000. Ratio: each worker picks at random,"
+                                            + " 40/40/10/10.")
                     Mixed.Mode mode) {
         return run(options, session -> Mixed.run(session, options.timed(30, 20), mode, options.allowedErrorPercent(2)));
     }
@@ -62,11 +64,12 @@ public final class WorkloadCommand {
     @Command(name = "W4", description = "watch scalability: 100 watchers, 1000 puts one after another")
     int watchScale(
             @Mixin WorkloadOptions options,
-            @Option(names = "--watchers", defaultValue = "100", description = "(${DEFAULT-VALUE})") int watchers,
+            @Option(names = "--watchers", defaultValue = "100", description = "number of watchers (${DEFAULT-VALUE})")
+                    int watchers,
             @Option(
                             names = "--streams",
                             defaultValue = "1",
-                            description = "that the watchers share (${DEFAULT-VALUE}); jetcd gives each its own")
+                            description = "watch streams (${DEFAULT-VALUE}); jetcd opens one per watcher")
                     int streams,
             @Option(names = "--shared-prefix", description = "all watch one prefix, instead of a key each")
                     boolean sharedPrefix) {
@@ -82,7 +85,7 @@ public final class WorkloadCommand {
                         0));
     }
 
-    @Command(name = "W5", description = "transactions: 10 workers, each 1000 times create-if-absent of a new key")
+    @Command(name = "W5", description = "transactions: 10 workers each create 1000 keys if absent")
     int transactions(@Mixin WorkloadOptions options) {
         return run(options, session -> Transactions.run(session, options.counted(10, 1_000), 0));
     }
@@ -103,16 +106,17 @@ public final class WorkloadCommand {
         });
     }
 
-    @Command(name = "single", description = "one kind of operation over and over: 1 worker, for 5 s")
+    @Command(name = "single", description = "repeats one kind of operation: 1 worker, for 5 s")
     int single(
             @Mixin WorkloadOptions options,
             @Option(names = "--operation", required = true, description = "${COMPLETION-CANDIDATES}")
                     SingleOperation.Operation operation,
-            @Option(names = "--value-bytes", defaultValue = "15", description = "(${DEFAULT-VALUE})") int valueBytes,
+            @Option(names = "--value-bytes", defaultValue = "15", description = "value size (${DEFAULT-VALUE})")
+                    int valueBytes,
             @Option(
                             names = "--keys",
                             defaultValue = "0",
-                            description = "keys used again and again; 0: new ones, or 1000 to read")
+                            description = "number of keys to reuse; 0 writes new keys and reads 1000")
                     int keys,
             @Option(names = "--shared-keys", description = "all workers put the same keys, instead of their own")
                     boolean sharedKeys) {

@@ -21,9 +21,8 @@ final class WorkloadOptions {
     @Option(
             names = "--client",
             defaultValue = "OWN",
-            description =
-                    "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}). Own: costs next to nothing. Jetcd: etcd's library for"
-                            + " Java, each worker a thread that waits for its answers")
+            description = "${COMPLETION-CANDIDATES} (${DEFAULT-VALUE}). Own: a minimal low-overhead client. Jetcd:"
+                    + " etcd's Java client, with one blocking thread per worker")
     ClientKind client = ClientKind.OWN;
 
     @Option(
@@ -32,7 +31,7 @@ final class WorkloadOptions {
             description = "connections, or jetcd clients, that the workers share (${DEFAULT-VALUE})")
     int connections;
 
-    @Option(names = "--workers", description = "each with one operation under way")
+    @Option(names = "--workers", description = "number of workers, each with one operation in flight")
     int workers;
 
     @Option(names = "--ops", description = "operations of each worker, instead of a time")
@@ -45,50 +44,47 @@ final class WorkloadOptions {
 
     @Option(
             names = "--rate",
-            description = "operations due a second, over all workers: latency counts from when one was due")
+            description = "total operations per second (open loop); latency counts from the scheduled start")
     double rate;
 
     @Option(
             names = "--limit-seconds",
             defaultValue = "600",
-            description = "a number of operations must end within this time (${DEFAULT-VALUE})")
+            description = "timeout for a fixed number of operations (${DEFAULT-VALUE})")
     double limitSeconds;
 
     @Option(
             names = "--warmup-seconds",
             defaultValue = "10",
-            description =
-                    "calls through jetcd that are not counted, before the first load of a process (${DEFAULT-VALUE})")
+            description = "jetcd warm-up, once per process (${DEFAULT-VALUE})")
     double warmupSeconds;
 
-    @Option(names = "--key-prefix", defaultValue = "", description = "put before every key")
+    @Option(names = "--key-prefix", defaultValue = "", description = "prefix for every key")
     String keyPrefix = "";
 
-    @Option(names = "--strict", description = "fail on any error, not only on more than were published as allowed")
+    @Option(names = "--strict", description = "fail on any error instead of allowing the published error rate")
     boolean strict;
 
-    @Option(names = "--server-pid", defaultValue = "0", description = "process whose CPU, memory and writes to show")
+    @Option(names = "--server-pid", defaultValue = "0", description = "server process whose CPU and memory to report")
     long serverPid;
 
-    @Option(
-            names = "--disk",
-            description = "directory on the server's disk: show how long a flush takes there, and what the disk wrote")
+    @Option(names = "--disk", description = "directory on the server's disk; reports fsync latency and disk writes")
     @Nullable
     Path disk;
 
     @Option(
             names = "--disk-flushes",
             defaultValue = "1000",
-            description = "flushes timed there before the load (${DEFAULT-VALUE})")
+            description = "fsyncs to time before the load (${DEFAULT-VALUE})")
     int diskFlushes;
 
-    @Option(names = "--json", description = "file for the numbers")
+    @Option(names = "--json", description = "JSON result file")
     @Nullable
     Path json;
 
     LoadTarget target() {
         if (connections < 1 || connections > 10_000) {
-            throw new IllegalArgumentException("connections: " + connections);
+            throw new IllegalArgumentException("connections must be 1 to 10000, not " + connections);
         }
         return LoadTarget.of(new ClientEventLoop(), Endpoint.parse(endpoint), connections, serverPid);
     }
@@ -126,7 +122,7 @@ final class WorkloadOptions {
 
     private void checkEnd() {
         if (operations < 0 || seconds < 0 || (operations > 0 && seconds > 0)) {
-            throw new IllegalArgumentException("either --ops or --seconds, and more than 0");
+            throw new IllegalArgumentException("give a positive value for either --ops or --seconds");
         }
     }
 
@@ -137,7 +133,7 @@ final class WorkloadOptions {
 
     private static Duration duration(double seconds) {
         if (!(seconds > 0 && seconds <= 86_400)) {
-            throw new IllegalArgumentException("seconds: " + seconds);
+            throw new IllegalArgumentException("duration out of range, in seconds: " + seconds);
         }
         return Duration.ofNanos((long) (seconds * 1e9));
     }

@@ -12,12 +12,12 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a workload showed.
+ * The result of a workload.
  *
- * @param rows the first is what is compared with the published figure
- * @param details more numbers, by name
+ * @param rows the first row is compared with the published figure
+ * @param details additional figures by name
  * @param phase the run that produced the first row
- * @param failures what makes it fail beside too many errors
+ * @param failures reasons for failing other than the error rate
  */
 public record WorkloadResult(
         String id,

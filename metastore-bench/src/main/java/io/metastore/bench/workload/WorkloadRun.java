@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * A workload as the command line runs it, in this process.
+ * The outcome of running the {@code workload} command in this process.
  *
- * @param text all that it printed
+ * @param text its output
  * @param result null if the workload could not run
  */
 public record WorkloadRun(

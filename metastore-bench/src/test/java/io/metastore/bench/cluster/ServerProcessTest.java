@@ -68,9 +68,10 @@ class ServerProcessTest {
 
     @Test
     void foundersOfAClusterAreToldOfEachOther() {
-        List<MemberConfig> seats = MemberConfig.round(List.of(new Ports(1, 11), new Ports(2, 12), new Ports(3, 13)));
+        List<MemberConfig> members =
+                MemberConfig.initialMembers(List.of(new Ports(1, 11), new Ports(2, 12), new Ports(3, 13)));
         String all = "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,m3=http://127.0.0.1:13";
-        assertThat(seats)
+        assertThat(members)
                 .containsExactly(
                         new MemberConfig("m1", new Ports(1, 11), all, false),
                         new MemberConfig("m2", new Ports(2, 12), all, false),
@@ -79,8 +80,8 @@ class ServerProcessTest {
 
     @Test
     void whoComesLaterIsToldOfTheOthers() {
-        List<MemberConfig> seats = MemberConfig.round(List.of(new Ports(1, 11), new Ports(2, 12)));
-        assertThat(MemberConfig.beside(seats, "late", new Ports(3, 13)))
+        List<MemberConfig> members = MemberConfig.initialMembers(List.of(new Ports(1, 11), new Ports(2, 12)));
+        assertThat(MemberConfig.joining(members, "late", new Ports(3, 13)))
                 .isEqualTo(new MemberConfig(
                         "late",
                         new Ports(3, 13),
@@ -95,7 +96,7 @@ class ServerProcessTest {
         try (ServerProcess server =
                 new ServerProcess(broken, dir.resolve("b"), MemberConfig.alone(Ports.free()), 1 << 20)) {
             assertThatThrownBy(server::awaitReady)
-                    .hasMessageContaining("did not get ready")
+                    .hasMessageContaining("did not become ready")
                     .hasMessageContaining("unknown flag");
         }
     }
@@ -119,7 +120,7 @@ class ServerProcessTest {
             System.setErr(before);
         }
 
-        assertThat(told.toString(UTF_8)).containsOnlyOnce("ended by itself with 3, its output ends: out of memory");
+        assertThat(told.toString(UTF_8)).containsOnlyOnce("exited unexpectedly with 3; last output: out of memory");
     }
 
     @Test

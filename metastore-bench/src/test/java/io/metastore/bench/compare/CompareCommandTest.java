@@ -51,20 +51,22 @@ class CompareCommandTest {
 
     @Test
     @Timeout(20)
-    void listsItsRows() {
-        assertThat(compare("--list-rows")).isZero();
+    void selectsRowsByIdPrefixAndPattern() {
+        assertThat(compare("--list-rows", "--rows=put-1,app/lock,sweep/sort/*ed/4KB"))
+                .isZero();
         assertThat(out.toString().lines())
-                .contains(
-                        "put-50",
-                        "get-1000",
-                        "watch-100",
-                        "startup",
-                        "scale-10m",
-                        "three-get-all-1000",
-                        "gateway-put",
-                        "metrics-put-256",
-                        "control-get-256",
-                        "defrag-5g");
+                .containsExactly(
+                        "put-1",
+                        "app/lock/own",
+                        "app/lock/jetcd",
+                        "sweep/sort/deleted/4KB",
+                        "sweep/sort/compacted/4KB");
+    }
+
+    @Test
+    void rejectsTwoBaselines() {
+        assertThat(compare("--etcd=a", "--baseline=b")).isEqualTo(CommandLine.ExitCode.USAGE);
+        assertThat(err.toString()).contains("cannot be combined");
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.metastore.bench.runner.Alternation;
 import io.metastore.bench.scenario.Goal;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -113,6 +114,24 @@ class WindowRowTest {
     void theMedianOfAnEvenNumberLiesBetween() {
         assertThat(Spread.of(4, 1, 3, 2)).isEqualTo(new Spread(2.5, 1, 4));
         assertThat(Spread.of(List.of())).isEqualTo(Spread.NONE);
+    }
+
+    @Test
+    void ranksTheWorstRatioFirstAndPutsBothClientsOnOneLine() {
+        Report report = new Report(Map.of(), "etcd", 3);
+        new TreeMap<>(Map.of("app/lock/jetcd", 200, "app/lock/own", 300, "sweep/sort/fresh/4KB", 50))
+                .forEach((id, operations) -> {
+                    Alternation pair = new Alternation(result(100, 10, 0, 0), result(operations, 10, 0, 0, 4_000));
+                    report.add(new WindowRow(id, NAMES, List.of(List.of(pair)), false, null, null));
+                });
+        assertThat(report.toMarkdown())
+                .containsSubsequence(
+                        "1 of 3 rows have a median below 1.0",
+                        "| sweep/sort/fresh/4KB | 0.50 | 50.0 | 25.0 | 10.0 | 4.00 | 1.00 |",
+                        "| app/lock/jetcd | 2.00 |",
+                        "| app/lock/own | 3.00 |",
+                        "| lock | 2.00 | 3.00 | 50.0 / 100 | 10.0 / 4.00 |",
+                        "| sort/fresh | - | 0.50 | - |");
     }
 
     @Test

@@ -4,11 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,22 +39,5 @@ class LatencyTest {
         Latency disk = DiskProbe.run(dir, 20);
         assertThat(disk.count()).isEqualTo(20);
         assertThat(dir).isEmptyDirectory();
-    }
-
-    @Test
-    void writesJson() {
-        Map<String, Object> map = new LinkedHashMap<>();
-        map.put("text", "a \"b\" \\ \n");
-        map.put("list", List.of(1, 2.5, true));
-        map.put("none", null);
-        map.put("odd", new ArrayList<>(Arrays.asList(Double.NaN, Map.of())));
-        assertThat(Json.write(map)).isEqualTo("""
-                {
-                  "text": "a \\"b\\" \\\\ \\u000a",
-                  "list": [1, 2.5000, true],
-                  "none": null,
-                  "odd": [null, {}]
-                }
-                """);
     }
 }

@@ -181,7 +181,7 @@ class ReportCommandTest {
         CommandRun run = report("--from=" + Files.writeString(dir.resolve("figures.json.gz"), content));
 
         assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(run.err()).contains("is no whole gzip file");
+        assertThat(run.err()).contains("is not a complete gzip file");
     }
 
     @ParameterizedTest

@@ -14,17 +14,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One connection that stays, and posts JSON to one path, one request at a time. Everything but {@link #ready} belongs to its event loop. */
+/**
+ * A persistent connection that posts JSON to one path, one request at a time. Event loop only, except for
+ * {@link #ready}.
+ */
 public final class PostConnection extends ChannelInboundHandlerAdapter {
     private static final int OK = 200;
     private static final int MOST_ERROR_CHARACTERS = 200;
 
-    /** Who waits for an answer. */
+    /** Receives the outcome of a request. */
     public interface Reply {
-        /** The answer was 200, of so many bytes. */
+        /** The status was 200. */
         void onBody(int bytes);
 
-        /** It was another, or there is none. */
+        /** The status was not 200, or the connection was lost. */
         void onFailure(String text);
     }
 
@@ -47,12 +50,12 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
         return ready;
     }
 
-    /** Why nothing can be posted here any more; null while all is well. */
+    /** Returns why the connection was lost, or null if it is usable. */
     public @Nullable String lost() {
         return lost;
     }
 
-    /** Sends one request, whose answer is told to the reply. */
+    /** Sends one request. */
     public void post(ByteSink body, Reply reply) {
         ChannelHandlerContext ctx = context;
         if (ctx == null || lost != null) {

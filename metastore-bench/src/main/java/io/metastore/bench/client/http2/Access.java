@@ -12,14 +12,14 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client comes in: in the clear or over TLS, and with which token in the metadata of its calls.
+ * The TLS context and auth token of a client.
  *
- * @param token empty: none
+ * @param token empty for none
  */
 public record Access(@Nullable SslContext tls, String token) {
     public static final Access PLAIN = new Access(null, "");
 
-    /** TLS with ALPN {@code h2}, to servers that show this certificate (PEM) or one that it signed. */
+    /** Uses TLS with ALPN {@code h2} and trusts the given PEM certificate. */
     public static Access trusting(Path certificate) {
         try {
             SslContext tls = SslContextBuilder.forClient()

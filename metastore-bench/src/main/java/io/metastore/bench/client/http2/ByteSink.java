@@ -3,7 +3,7 @@ package io.metastore.bench.client.http2;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Bytes on their way out: a growing array with the few encodings that HTTP/2, HPACK and protobuf need. One thread. */
+/** A growable output buffer with the encodings that HTTP/2, HPACK and protobuf need. Not thread-safe. */
 public final class ByteSink {
     private byte[] bytes;
     private int size;
@@ -32,7 +32,7 @@ public final class ByteSink {
         size = newSize;
     }
 
-    /** Leaves room for bytes that are set later. */
+    /** Reserves bytes that are set later. */
     void skip(int count) {
         ensure(count);
         size += count;

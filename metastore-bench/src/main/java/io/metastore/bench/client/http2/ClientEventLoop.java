@@ -25,9 +25,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The client's one event loop, and the connections on it. */
+/** The single event loop on which our own client's connections run. */
 public final class ClientEventLoop implements AutoCloseable {
-    /** So large that a server never waits for us to read. */
+    /** A flow-control window large enough that it never blocks the server. */
     public static final int LARGE_WINDOW_BYTES = 1 << 30;
 
     private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -56,9 +56,9 @@ public final class ClientEventLoop implements AutoCloseable {
     }
 
     /**
-     * Opens one connection for the handler, and returns what it completes {@code ready} with.
+     * Opens a connection and waits until its handler completes {@code ready}.
      *
-     * @param ready fails here if the connection fails before the handler can know of it
+     * @param ready completed exceptionally if the connection cannot be established
      */
     public <T> T open(Endpoint endpoint, Access access, ChannelHandler handler, CompletableFuture<T> ready) {
         SslContext tls = access.tls();
@@ -86,7 +86,7 @@ public final class ClientEventLoop implements AutoCloseable {
         return get(ready, LIMIT);
     }
 
-    /** Runs it on the event loop and waits for what it returns. */
+    /** Runs the task on the event loop and waits for its result. */
     public <T> T call(Callable<T> task) {
         return get(loop.submit(task), LIMIT);
     }
@@ -95,7 +95,7 @@ public final class ClientEventLoop implements AutoCloseable {
         get(loop.submit(task), LIMIT);
     }
 
-    /** Runs it on the event loop some time later; for the event loop. */
+    /** Runs the task on the event loop after a delay. */
     public void schedule(Runnable task, long delayNanos) {
         var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
@@ -115,7 +115,7 @@ public final class ClientEventLoop implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            throw new IllegalStateException("no answer within " + limit.toSeconds() + " s", e);
+            throw new IllegalStateException("no response within " + limit.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

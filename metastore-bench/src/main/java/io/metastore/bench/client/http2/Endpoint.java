@@ -1,6 +1,6 @@
 package io.metastore.bench.client.http2;
 
-/** Where a server listens for clients; {@link Access} is how. */
+/** A server's client address. */
 public record Endpoint(String host, int port) {
 
     public Endpoint {

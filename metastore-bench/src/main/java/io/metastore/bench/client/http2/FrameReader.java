@@ -4,11 +4,11 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 
 /**
- * Cuts the incoming bytes into frames. Whole frames are handed on in place; only a frame that was cut by the end of a read
- * is moved. Lives on the connection's event loop.
+ * Splits incoming bytes into frames. Complete frames are passed on in place; only a partial frame is copied. Event loop
+ * only.
  */
 final class FrameReader {
-    /** The payload is only good during the call. */
+    /** The payload is valid only during the call. */
     interface FrameListener {
         void frame(int type, int flags, int streamId, byte[] bytes, int offset, int length);
     }

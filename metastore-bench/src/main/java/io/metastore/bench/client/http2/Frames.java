@@ -2,7 +2,7 @@ package io.metastore.bench.client.http2;
 
 import java.nio.charset.StandardCharsets;
 
-/** The frames of HTTP/2 (RFC 9113) that a gRPC client sends, and the numbers it must know to read the others. */
+/** HTTP/2 (RFC 9113) constants, and encoders for the frames that a gRPC client sends. */
 final class Frames {
     static final int HEADER_BYTES = 9;
     static final int DEFAULT_MAX_FRAME_BYTES = 16_384;
@@ -37,7 +37,7 @@ final class Frames {
 
     private Frames() {}
 
-    /** The client's opening: preface, settings, and a connection window as large as that of each stream. */
+    /** Writes the preface, the settings, and a connection window as large as the stream window. */
     static void opening(ByteSink out, int windowBytes) {
         out.put(PREFACE);
         header(out, 12, SETTINGS, 0, 0);

@@ -3,9 +3,8 @@ package io.metastore.bench.client.http2;
 import java.util.Arrays;
 
 /**
- * The client's side of one call: finds messages in the data and is told how the call ended. One object may serve many
- * calls, one after another. Lives on the connection's event loop; a callback must not block, and bytes it is given are
- * only good during the call.
+ * The client side of a gRPC call: splits DATA frames into messages. An instance can be reused for consecutive calls.
+ * Callbacks run on the event loop and must not block; the bytes passed to them are valid only during the callback.
  */
 public abstract class GrpcStream {
     private static final int PREFIX_BYTES = 5;
@@ -18,21 +17,21 @@ public abstract class GrpcStream {
 
     private byte[] partial = new byte[0];
     private int partialSize;
-    /** Bytes still to come of a message that is not kept. */
+    /** The remaining bytes of a skipped message. */
     private int skipping;
 
-    /** A whole message. */
+    /** Receives a complete message. */
     protected abstract void onMessage(byte[] bytes, int offset, int length);
 
-    /** The call is over: 0 is OK. */
+    /** Receives the final status; 0 is OK. */
     protected abstract void onClosed(int grpcStatus, String message);
 
-    /** False: messages are only measured, and {@link #onSkipped} is told their length. */
+    /** Returns false to skip messages, in which case {@link #onSkipped} receives their lengths. */
     protected boolean keepsMessages() {
         return true;
     }
 
-    /** A message that was not kept begins; it is counted before its last byte is here. */
+    /** Called at the start of a skipped message, before all of it has arrived. */
     protected void onSkipped(int length) {}
 
     void reset(int newId, long newSendWindow) {
@@ -54,7 +53,7 @@ public abstract class GrpcStream {
         } else if (partialSize > 0) {
             append(bytes, offset, length);
             int consumed = messages(partial, 0, partialSize);
-            if (consumed > 0) { // else a long message would be copied onto itself for each of its frames
+            if (consumed > 0) { // Avoids copying a long message onto itself for every frame.
                 keepRest(partial, consumed, partialSize - consumed);
             }
         } else {
@@ -99,7 +98,7 @@ public abstract class GrpcStream {
 
     private static int messageBytes(byte[] bytes, int at) {
         if (bytes[at] != 0) {
-            throw new Http2Exception("compressed message, although none was asked for");
+            throw new Http2Exception("unexpected compressed message");
         }
         int size = Frames.uint32(bytes, at + 1);
         if (size < 0) {

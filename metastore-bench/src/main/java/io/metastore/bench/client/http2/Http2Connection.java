@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a gRPC server. Everything but {@link #ready} belongs to its event loop. Frames that calls write are
- * collected and leave with the next {@link #flush}, which also happens after each read.
+ * One connection to a gRPC server. Event loop only, except for {@link #ready}. Outgoing frames are buffered until
+ * {@link #flush}, which also runs after each read.
  */
 public final class Http2Connection extends ChannelInboundHandlerAdapter {
     public static final int STATUS_UNKNOWN = 2;
@@ -38,7 +38,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
     private int nextStreamId = 1;
     private long receivedBytes;
     private @Nullable String lost;
-    /** A header block that goes on in CONTINUATION frames. */
+    /** A header block that awaits CONTINUATION frames. */
     private @Nullable ByteSink openBlock;
 
     private int openBlockStream;
@@ -55,7 +55,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
         return ready;
     }
 
-    /** Why no call can be made here any more; null while all is well. */
+    /** Returns why the connection was lost, or null if it is usable. */
     public @Nullable String lost() {
         return lost;
     }
@@ -64,7 +64,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
         return peer.maxConcurrentStreams();
     }
 
-    /** Begins a call that sends one message. False: the connection is lost, and nobody will be called back. */
+    /** Starts a call with one request message. Returns false, without a callback, if the connection is lost. */
     public boolean unary(String path, GrpcStream stream, MessageEncoder request) {
         if (!open(path, stream)) {
             return false;
@@ -73,7 +73,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
         return true;
     }
 
-    /** Begins a call whose messages follow. False: the connection is lost, and nobody will be called back. */
+    /** Starts a streaming call. Returns false, without a callback, if the connection is lost. */
     public boolean open(String path, GrpcStream stream) {
         if (lost != null) {
             return false;
@@ -86,19 +86,19 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
         nextStreamId += 2;
         stream.reset(id, peer.initialWindowBytes());
         streams.put(id, stream);
-        Objects.requireNonNull(requestHeaders, "the server's settings are not here yet")
+        Objects.requireNonNull(requestHeaders, "the server's settings have not arrived")
                 .write(out, id, path);
         return true;
     }
 
-    /** One more message of a call that {@link #open} began. */
+    /** Sends a message on a call started with {@link #open}. */
     public void send(GrpcStream stream, MessageEncoder message) {
         if (streams.get(stream.id) == stream) {
             sends.send(stream, message, false);
         }
     }
 
-    /** Ends the call from our side; it is not called back. */
+    /** Cancels the call without a callback. */
     public void cancel(GrpcStream stream) {
         if (streams.remove(stream.id) == stream) {
             sends.forget(stream);

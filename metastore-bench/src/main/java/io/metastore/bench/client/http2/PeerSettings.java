@@ -1,6 +1,6 @@
 package io.metastore.bench.client.http2;
 
-/** What the server allows us, as its SETTINGS frames said so far. */
+/** The limits from the server's SETTINGS frames. */
 final class PeerSettings {
     private int headerTableBytes = Frames.DEFAULT_HEADER_TABLE_BYTES;
     private long maxConcurrentStreams = Long.MAX_VALUE;

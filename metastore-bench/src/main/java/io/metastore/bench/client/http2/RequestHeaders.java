@@ -4,11 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The HPACK side of our requests on one connection: the first call of a method puts its fields into the server's table,
- * as every gRPC client does, and each later one is seven bytes. Nothing is ever evicted: a load uses a handful of methods.
+ * Encodes the request headers of one connection with HPACK. The first call of a method adds its fields to the dynamic
+ * table, as every gRPC client does, and later calls take seven bytes. Nothing is evicted, because a load uses few
+ * methods.
  */
 final class RequestHeaders {
-    /** A server that allows less than the usual table must be told that we agree, before anything else. */
+    /** A table size below the default must be acknowledged at the start of the first block. */
     private static final int TABLE_OF_ZERO_BYTES = 0x20;
 
     private static final int METHOD_POST = 0x80 | 3;
@@ -32,7 +33,7 @@ final class RequestHeaders {
         this.indexed = headerTableBytes >= Frames.DEFAULT_HEADER_TABLE_BYTES;
     }
 
-    /** A whole HEADERS frame. */
+    /** Writes a complete HEADERS frame. */
     void write(ByteSink out, int streamId, String path) {
         int at = out.size();
         out.skip(Frames.HEADER_BYTES);

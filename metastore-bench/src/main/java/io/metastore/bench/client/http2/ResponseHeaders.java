@@ -10,11 +10,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the header blocks of one connection. Servers send the same two blocks, headers and trailers, over and over: a
- * block that left the HPACK table alone means the same again until the table changes, so it is compared, not decoded.
+ * Decodes the header blocks of one connection. Servers repeat the same headers and trailers, so a block that does not
+ * modify the HPACK table is cached until the table changes.
  */
 final class ResponseHeaders {
-    /** What a client must know of a block. A status of -1: the block has none. */
+    /** The relevant fields of a block. A missing status is -1. */
     record Block(int httpStatus, int grpcStatus, String message) {}
 
     private static final class Seen {
@@ -61,7 +61,7 @@ final class ResponseHeaders {
                 number(headers.get(":status")), number(headers.get("grpc-status")), text(headers.get("grpc-message")));
     }
 
-    /** True if the block inserts into or resizes the table, and for what cannot be read. */
+    /** Returns true if the block modifies the table or cannot be parsed. */
     static boolean changesTable(byte[] bytes, int offset, int length) {
         int end = offset + length;
         int at = offset;

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Iterator;
 
 /**
- * Messages on their way to the server under its flow control: written at once where the windows allow it, else kept in
- * order until the server opens them. Lives on the connection's event loop.
+ * Applies flow control to outgoing messages: writes them at once if the windows allow, and queues them in order
+ * otherwise. Event loop only.
  */
 final class SendQueue {
     private static final class Waiting {
@@ -85,7 +85,7 @@ final class SendQueue {
         return true;
     }
 
-    /** The stream is over: what waits for it is not sent. */
+    /** Drops the queued messages of a closed stream. */
     void forget(GrpcStream stream) {
         if (!waiting.isEmpty()) {
             waiting.removeIf(w -> w.stream == stream);

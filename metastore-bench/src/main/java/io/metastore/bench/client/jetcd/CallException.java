@@ -2,7 +2,7 @@ package io.metastore.bench.client.jetcd;
 
 import io.grpc.Status;
 
-/** A call that jetcd gave up: why, in the words of gRPC. */
+/** A failed jetcd call, with its gRPC status. */
 final class CallException extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -18,7 +18,7 @@ final class CallException extends Exception {
         while (root.getCause() != null) {
             root = root.getCause();
         }
-        // Beneath a status that gRPC's client made itself lies what happened: a refused connection, say.
+        // For a status created by the client, the root cause has the details, such as a refused connection.
         return root == cause && status.getDescription() != null ? status.getDescription() : root.toString();
     }
 

@@ -2,7 +2,7 @@ package io.metastore.bench.client.own;
 
 import java.util.Arrays;
 
-/** Walks the fields of one protobuf message in place, and allocates nothing. One thread. */
+/** Iterates over the fields of a protobuf message in place. Not thread-safe. */
 final class ProtoCursor {
     private byte[] bytes = new byte[0];
     private int at;
@@ -19,7 +19,7 @@ final class ProtoCursor {
         return this;
     }
 
-    /** The message inside the field that another cursor stands on. */
+    /** Moves into the nested message at the other cursor's current field. */
     ProtoCursor into(ProtoCursor outer) {
         return over(outer.bytes, outer.start, outer.length);
     }
@@ -48,7 +48,7 @@ final class ProtoCursor {
         return true;
     }
 
-    /** Moves to the next field of that number; false if no more comes. */
+    /** Moves to the next field with that number; false if there is none. */
     boolean next(int wanted) {
         while (next()) {
             if (field == wanted) {
@@ -62,12 +62,12 @@ final class ProtoCursor {
         return field;
     }
 
-    /** Of a varint field. */
+    /** Returns the value of the current varint field. */
     long number() {
         return number;
     }
 
-    /** Of a length-delimited field: where its bytes are. */
+    /** Returns the offset of the current length-delimited field. */
     int start() {
         return start;
     }
@@ -86,7 +86,7 @@ final class ProtoCursor {
         return Arrays.copyOfRange(bytes, start, start + length);
     }
 
-    /** The first number of the given field in the message, 0 if absent. */
+    /** Returns the value of the next varint field with that number, or 0 if there is none. */
     long find(int wanted) {
         return next(wanted) ? number : 0;
     }

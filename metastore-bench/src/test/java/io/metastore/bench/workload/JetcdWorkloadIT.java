@@ -19,7 +19,7 @@ import picocli.CommandLine;
 
 /** The workloads through jetcd, on a member in this JVM; what a server does wrong must be told as through our own client. */
 @Timeout(60)
-class JetcdWorkloadTest {
+class JetcdWorkloadIT {
     private static MetaStoreServer member;
     private static int runs;
 

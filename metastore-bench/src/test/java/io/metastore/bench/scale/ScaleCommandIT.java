@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 @Timeout(120)
-class ScaleCommandTest {
+class ScaleCommandIT {
     @TempDir
     private Path dir;
 

@@ -25,7 +25,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 
 /** Runs each benchmark for a moment, in this JVM, so that none rots. What it measures so means nothing. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
-class BenchmarksRunTest {
+class BenchmarksRunIT {
 
     @BeforeAll
     static void besideOtherBuilds() {

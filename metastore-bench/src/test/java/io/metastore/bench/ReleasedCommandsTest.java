@@ -1,0 +1,34 @@
+package io.metastore.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
+import picocli.CommandLine;
+
+/** Released commands, flags and row IDs must not disappear. */
+class ReleasedCommandsTest {
+    private static final CommandLine ROOT = BenchMain.commandLine();
+
+    @ParameterizedTest(name = "{0}")
+    @CsvFileSource(resources = "/released-commands.txt", delimiter = ':')
+    void keepsCommandAndFlags(String path, String flags) {
+        CommandLine command = ROOT;
+        for (String name : path.split(" ")) {
+            assertThat(command.getSubcommands()).containsKey(name);
+            command = command.getSubcommands().get(name);
+        }
+        assertThat(command.getCommandSpec().optionsMap()).containsKeys(flags.split(" "));
+    }
+
+    @Test
+    void keepsRowIds() throws IOException {
+        assertThat(CommandRun.of(List.of("compare", "--list-rows")).out().lines())
+                .containsAll(Files.readAllLines(Path.of("src/test/resources/released-rows.txt")));
+    }
+}

@@ -18,9 +18,13 @@ import java.util.regex.Pattern;
  * then replaced, so that later faults do not meet the corruption.
  */
 final class LiveCorruptionFaults {
-    /** More than the 256 entries that a leader caches, and fewer than lie between two snapshots. */
-    private static final int LAG_ENTRIES = 340;
+    /**
+     * A leader caches its newest 256 entries. Its heartbeats also pull about as many after the follower's last entry into the
+     * read-ahead buffer. Only entries this far from both ends are read from disk.
+     */
+    private static final int CACHE_MARGIN = 300;
 
+    private static final Duration LAG_TIMEOUT = Duration.ofMinutes(3);
     private static final int CORRUPTED_ENTRIES = 80;
     private static final int CATCH_UP_BITS = 3;
     /** Many, because most blocks of a busy member are cached and never read again. */
@@ -40,16 +44,18 @@ final class LiveCorruptionFaults {
     /** Corrupts entries that the leader must read from disk for a lagging follower. */
     String corruptLog(FaultStep step, int leader, int follower) {
         Path log = scene.member(leader).dataDir().resolve("member/raft/log");
+        awaitSnapshots(step, leader, 1); // the log now keeps new entries for two snapshot intervals
         scene.kill(Set.of(follower));
-        long missed = scene.appliedIndex(leader);
+        long first = scene.appliedIndex(leader) + CACHE_MARGIN;
+        long last = first + CORRUPTED_ENTRIES;
         Eventually.await(
-                Scene.WORK_BOUND,
+                LAG_TIMEOUT,
                 () -> step + ": the follower lags",
-                () -> scene.appliedIndex(leader) > missed + LAG_ENTRIES);
+                () -> scene.appliedIndex(leader) > last + CACHE_MARGIN);
         return corruptDuringCatchUp(step, leader, follower, () -> {
-            List<BitFlips.Range> needed = LogBits.payloads(log, missed + 1, missed + CORRUPTED_ENTRIES);
-            // A snapshot may just have truncated those entries.
-            return needed.isEmpty() ? LogBits.payloads(log, missed + 1, Long.MAX_VALUE) : needed;
+            List<BitFlips.Range> needed = LogBits.payloads(log, first, last);
+            // If this thread was delayed, a snapshot may have truncated those entries.
+            return needed.isEmpty() ? LogBits.payloads(log, first, Long.MAX_VALUE) : needed;
         });
     }
 
@@ -57,9 +63,7 @@ final class LiveCorruptionFaults {
     String corruptSnapshot(FaultStep step, int leader, int follower) {
         ProcessMember sender = scene.member(leader);
         scene.kill(Set.of(follower));
-        int before = sender.snapshotsTaken();
-        Eventually.await(
-                Scene.WORK_BOUND, () -> step + ": three snapshots", () -> sender.snapshotsTaken() >= before + 3);
+        awaitSnapshots(step, leader, 3);
         return corruptDuringCatchUp(step, leader, follower, () -> snapshotFiles(sender));
     }
 
@@ -83,7 +87,16 @@ final class LiveCorruptionFaults {
         BitFlips flips = flip(step, CATCH_UP_BITS, ranges);
         scene.member(follower).start();
         scene.load().pace().resume();
-        return flips + ", the follower caught up, " + replace(step, leader, logged);
+        String source = scene.member(follower).logOfThisStart().contains("snapshot loaded") ? "a snapshot" : "a log";
+        return "%s, the follower caught up from %s, %s".formatted(flips, source, replace(step, leader, logged));
+    }
+
+    private void awaitSnapshots(FaultStep step, int member, int count) {
+        int target = scene.member(member).snapshotsTaken() + count;
+        Eventually.await(
+                LAG_TIMEOUT,
+                () -> step + ": snapshots of member " + member,
+                () -> scene.member(member).snapshotsTaken() >= target);
     }
 
     private static List<BitFlips.Range> snapshotFiles(ProcessMember member) throws IOException {

@@ -34,8 +34,8 @@ import io.metastore.raft.internal.storage.VoteStorage;
 import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import io.metastore.raft.internal.workaround.JraftGlobals;
 import io.metastore.raft.internal.workaround.JraftSignal;
-import io.metastore.raft.internal.workaround.JraftThreads;
 import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
@@ -63,8 +63,7 @@ public final class RaftNode implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
     static {
-        JraftSettings.beforeFirstUse();
-        JraftThreads.letIdleOnesEnd();
+        JraftGlobals.initialize();
         JraftSignal.leaveAlone();
     }
 
@@ -118,6 +117,10 @@ public final class RaftNode implements AutoCloseable {
         try {
             Directories.create(config.dir());
             lock = DirectoryLock.acquire(config.dir());
+            if (NodeManager.getInstance().get(config.group(), PeerIds.of(config.memberId())) != null) {
+                throw new RaftStartException("member " + Long.toHexString(config.memberId()) + " of " + config.group()
+                        + " already runs in this JVM; start a copy of its data directory in another JVM");
+            }
             StartChecks checks = StartChecks.read(config.dir(), machine);
             LogOptions options = new LogOptions(
                     config.segmentBytes(),

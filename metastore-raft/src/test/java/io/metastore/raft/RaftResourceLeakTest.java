@@ -4,8 +4,9 @@ import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
+import io.metastore.raft.internal.rpc.MemberNodeOptions;
+import io.metastore.raft.internal.rpc.TransportRpcClient;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -125,8 +126,10 @@ class RaftResourceLeakTest {
     @Test
     void membersCallEachOtherThroughTheirTransportOnly() {
         assertThat(RpcFactoryHelper.rpcFactory()).isInstanceOf(TransportRpcFactory.class);
-        assertThatThrownBy(() -> RpcFactoryHelper.rpcFactory().createRpcServer(new Endpoint("localhost", 1)))
-                .isInstanceOf(UnsupportedOperationException.class);
+        var member = new MemberNodeOptions(1, null, null, null, null);
+        var factory = RpcFactoryHelper.rpcFactory();
+        assertThat(factory.createRpcClient(factory.defaultJRaftClientConfigHelper(member)))
+                .isInstanceOf(TransportRpcClient.class);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.metastore.raft.log;
 
+import io.metastore.raft.internal.io.Fsync;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -94,9 +95,7 @@ final class Disk {
 
     void forceDirectory(Path dir) throws IOException {
         if (fsync) {
-            try (FileChannel channel = FileChannel.open(dir, StandardOpenOption.READ)) {
-                channel.force(true);
-            }
+            Fsync.force(dir);
         }
     }
 

@@ -1,12 +1,11 @@
 package io.metastore.storage.engine;
 
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 
 /**
  * Puts a checkpoint in the place of a state directory, by renames, so that a crash leaves the old or the new one whole.
@@ -36,7 +35,7 @@ final class Replacement {
                     copy(file, replacement.incoming.resolve(file.getFileName()));
                 }
             }
-            sync(replacement.incoming);
+            Fsync.force(replacement.incoming);
             return replacement;
         } catch (IOException failure) {
             throw new EngineException("cannot copy the checkpoint " + checkpoint, failure);
@@ -49,7 +48,7 @@ final class Replacement {
             delete(replaced);
             Files.move(directory, replaced, StandardCopyOption.ATOMIC_MOVE);
             Files.move(incoming, directory, StandardCopyOption.ATOMIC_MOVE);
-            sync(directory.resolveSibling("."));
+            Fsync.force(directory.resolveSibling("."));
             delete(replaced);
         } catch (IOException failure) {
             throw new EngineException("cannot replace the state in " + directory, failure);
@@ -81,13 +80,7 @@ final class Replacement {
             }
         }
         Files.copy(from, to);
-        sync(to);
-    }
-
-    private static void sync(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Fsync.force(to);
     }
 
     private static void delete(Path directory) throws IOException {

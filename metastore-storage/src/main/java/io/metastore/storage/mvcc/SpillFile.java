@@ -61,8 +61,9 @@ final class SpillFile implements AutoCloseable {
                     StandardOpenOption.CREATE,
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.READ,
-                    StandardOpenOption.WRITE);
-            Files.delete(file);
+                    StandardOpenOption.WRITE,
+                    // Unix unlinks the file at once; Windows deletes it with its last handle.
+                    StandardOpenOption.DELETE_ON_CLOSE);
             return new SpillFile(channel, capacity);
         } catch (IOException failure) {
             log.warn("no file beside the cache in {}", directory, failure);

@@ -28,22 +28,7 @@ public final class JraftSettings {
     private static final long MAX_LOGS_IN_MEMORY_BYTES = 64L << 20;
     private static final int MAX_REPLICATOR_IN_FLIGHT = 32;
 
-    /**
-     * jraft reads a part of a snapshot into a buffer that grows by this much at a time and is copied each time: with its 1 KiB,
-     * a part of 1 MiB means 500 MiB of copying.
-     */
-    private static final String BUFFER_PROPERTY = "jraft.byte_buf.size";
-
-    private static final int BUFFER_BYTES = 256 << 10;
-
     private JraftSettings() {}
-
-    /** Sets the system properties that jraft reads during class initialization. */
-    public static void beforeFirstUse() {
-        if (System.getProperty(BUFFER_PROPERTY) == null) {
-            System.setProperty(BUFFER_PROPERTY, Integer.toString(BUFFER_BYTES));
-        }
-    }
 
     public static MemberNodeOptions nodeOptions(
             RaftConfig config,

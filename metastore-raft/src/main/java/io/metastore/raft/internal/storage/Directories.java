@@ -1,11 +1,10 @@
 package io.metastore.raft.internal.storage;
 
+import io.metastore.raft.internal.io.Fsync;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
@@ -82,8 +81,6 @@ public final class Directories {
 
     /** Fsyncs a file or a directory. */
     public static void force(Path path) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Fsync.force(path);
     }
 }

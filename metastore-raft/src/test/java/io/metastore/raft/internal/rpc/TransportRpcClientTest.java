@@ -13,11 +13,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftObserver;
-import io.metastore.raft.internal.node.JraftSettings;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
-import io.metastore.raft.internal.workaround.JraftThreads;
+import io.metastore.raft.internal.workaround.JraftGlobals;
 import java.net.ConnectException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -35,8 +34,7 @@ class TransportRpcClientTest {
 
     static {
         // As a member does: jraft reads them once in a JVM, and other tests come after this one.
-        JraftSettings.beforeFirstUse();
-        JraftThreads.letIdleOnesEnd();
+        JraftGlobals.initialize();
     }
 
     private static final long LEADER = 1;

@@ -1,0 +1,61 @@
+package io.metastore.raft.internal.workaround;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.rpc.RpcUtils;
+import com.alipay.sofa.jraft.util.Utils;
+import com.google.protobuf.GeneratedMessage;
+import java.lang.invoke.MethodHandles;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.logging.Filter;
+import java.util.logging.Logger;
+
+/** Configures jraft's static state without leaving system properties set. Has no effect on classes that the host loaded first. */
+public final class JraftGlobals {
+    private static final Map<String, String> DEFAULTS = Map.of(
+            // A snapshot chunk's buffer grows by this step. With jraft's 1 KiB, reading 1 MiB copies 500 MiB.
+            "jraft.byte_buf.size",
+            String.valueOf(256 << 10),
+            // The shared threads exit after a minute without work.
+            "jraft.closure.threadpool.size.min",
+            "0",
+            "jraft.internal.closure.threadpool.size.min",
+            "0",
+            "jraft.rpc.closure.threadpool.size.min",
+            "0");
+
+    /** Held because java.util.logging drops an unreferenced logger together with its filter. */
+    private static final Logger PROTOBUF_LOG = Logger.getLogger(GeneratedMessage.class.getName());
+
+    static {
+        applyDefaults();
+        filterGencodeWarnings();
+    }
+
+    private JraftGlobals() {}
+
+    /** Runs the static initializer. Call it before any other use of jraft. */
+    public static void initialize() {}
+
+    private static void applyDefaults() {
+        Map<String, String> unset = new HashMap<>(DEFAULTS);
+        unset.keySet().removeIf(name -> System.getProperty(name) != null);
+        unset.forEach(System::setProperty);
+        try {
+            MethodHandles.lookup().ensureInitialized(Utils.class);
+            MethodHandles.lookup().ensureInitialized(RpcUtils.class);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("cannot initialize jraft", e);
+        } finally {
+            unset.keySet().forEach(System::clearProperty);
+        }
+    }
+
+    /** jraft's messages come from an old protoc, but only peers send them. Warnings about the host's messages still appear. */
+    private static void filterGencodeWarnings() {
+        String warning = "Vulnerable protobuf generated type in use: " + Node.class.getPackageName();
+        Filter previous = PROTOBUF_LOG.getFilter();
+        PROTOBUF_LOG.setFilter(record -> !String.valueOf(record.getMessage()).startsWith(warning)
+                && (previous == null || previous.isLoggable(record)));
+    }
+}

@@ -4,14 +4,19 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.ManagedChannel;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.raft.FatalHandler;
+import io.metastore.server.bootstrap.BoundPorts;
+import io.metastore.server.bootstrap.HostHooks;
+import io.metastore.server.bootstrap.InjectedFaults;
 import io.metastore.server.bootstrap.RunningMember;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,6 +49,8 @@ public final class MetaStoreServer implements AutoCloseable {
 
     private final ServerConfig config;
     private final FatalHandler onFatal;
+    private final @Nullable MeterRegistry meters;
+    private final InjectedFaults faults = new InjectedFaults();
     private final CompletableFuture<Void> terminated = new CompletableFuture<>();
     private final AtomicBoolean removed = new AtomicBoolean();
     /** Completes when the member must stop, possibly during start-up; exceptionally after a fatal error. */
@@ -55,9 +62,10 @@ public final class MetaStoreServer implements AutoCloseable {
     /** Closes a failed member and then runs the handler. */
     private volatile @Nullable Thread failureThread;
 
-    private MetaStoreServer(ServerConfig config, FatalHandler onFatal) {
+    private MetaStoreServer(ServerConfig config, FatalHandler onFatal, @Nullable MeterRegistry meters) {
         this.config = config;
         this.onFatal = onFatal;
+        this.meters = meters;
     }
 
     /**
@@ -66,7 +74,7 @@ public final class MetaStoreServer implements AutoCloseable {
      * @param onFatal see {@link Builder#onFatal}
      */
     public static MetaStoreServer of(ServerConfig config, FatalHandler onFatal) {
-        return new MetaStoreServer(config, onFatal);
+        return new MetaStoreServer(config, onFatal, null);
     }
 
     public static Builder builder() {
@@ -83,12 +91,34 @@ public final class MetaStoreServer implements AutoCloseable {
         return this;
     }
 
+    /**
+     * Starts the member on a background thread. The result completes when the member serves clients. If the start fails, the
+     * result and {@link #whenTerminated} fail with the cause. To cancel the start, call {@link #close}.
+     */
+    public CompletableFuture<MetaStoreServer> startAsync() {
+        CompletableFuture<MetaStoreServer> ready = new CompletableFuture<>();
+        startThread("start", () -> {
+            try {
+                ready.complete(start());
+            } catch (StartException | RuntimeException | Error cause) {
+                if (member == null && !closing.isDone()) {
+                    terminated.completeExceptionally(cause);
+                }
+                ready.completeExceptionally(cause);
+            }
+        });
+        return ready;
+    }
+
     /** Starts with another reaction to fatal errors, which runs on the failing thread. {@link Main} halts the JVM there. */
     synchronized void start(FatalHandler reaction) throws StartException {
         if (member != null || terminated.isDone()) {
             throw new IllegalStateException("a server can be started only once");
         }
-        member = RunningMember.start(config, reaction, this::removed, closing);
+        if (closing.isDone()) {
+            throw new StartException("closed before the start");
+        }
+        member = RunningMember.start(config, new HostHooks(reaction, this::removed, closing, faults, meters));
     }
 
     /** Handles a fatal error. The caller may hold locks that the shutdown needs, so the shutdown gets its own thread. */
@@ -149,6 +179,17 @@ public final class MetaStoreServer implements AutoCloseable {
         return endpoints;
     }
 
+    /** Returns the URLs on which the member listens for gRPC clients, with their schemes and the ports actually bound. */
+    public List<URI> clientUrls() {
+        return BoundPorts.urls(config.front().listeners(), running().addresses());
+    }
+
+    /** Returns the URLs on which the member listens for peers, with their schemes and the ports actually bound. */
+    public List<URI> peerUrls() {
+        return BoundPorts.urls(
+                config.peers().listeners(), running().replica().peers().listenAddresses());
+    }
+
     /** Joins host and port, with brackets around an IPv6 address. */
     private static String endpoint(String host, int port) {
         boolean isBare = host.indexOf(':') >= 0 && !host.startsWith("[");
@@ -176,7 +217,17 @@ public final class MetaStoreServer implements AutoCloseable {
         }
     }
 
-    private RunningMember running() {
+    InjectedFaults faults() {
+        return faults;
+    }
+
+    void kill() {
+        faults.markKilled();
+        closing.completeExceptionally(new IllegalStateException("the member was killed"));
+        close();
+    }
+
+    RunningMember running() {
         RunningMember started = member;
         if (started == null) {
             synchronized (this) { // waits for a start in progress
@@ -225,6 +276,7 @@ public final class MetaStoreServer implements AutoCloseable {
     public static final class Builder {
         private final Map<Flag, String> options = new EnumMap<>(Flag.class);
         private FatalHandler onFatal = (what, cause) -> {};
+        private @Nullable MeterRegistry meters;
 
         private Builder() {
             // Free ports: an embedded member must not collide with a server on the same machine.
@@ -250,7 +302,7 @@ public final class MetaStoreServer implements AutoCloseable {
             return option(Flag.STORAGE_ENGINE, engine == ServerConfig.StorageEngine.MEMORY ? "memory" : "rocksdb");
         }
 
-        /** Sets any server option, with the value that its command-line flag takes. */
+        /** Sets any server option, with the value that its command-line flag takes. Empty listen URLs open no port. */
         public Builder option(Flag flag, String value) {
             options.put(flag, value);
             return this;
@@ -266,6 +318,15 @@ public final class MetaStoreServer implements AutoCloseable {
         }
 
         /**
+         * Also publishes the member's metrics in the application's registry while it runs, tagged with {@code member} and
+         * {@code member_id}.
+         */
+        public Builder meterRegistry(MeterRegistry registry) {
+            this.meters = registry;
+            return this;
+        }
+
+        /**
          * Validates the options and creates a server that is not started yet.
          *
          * @throws IllegalArgumentException listing every invalid option
@@ -277,7 +338,7 @@ public final class MetaStoreServer implements AutoCloseable {
             }
             try {
                 Options set = Options.of(options);
-                MetaStoreServer server = of(ServerConfig.from(set), onFatal);
+                MetaStoreServer server = new MetaStoreServer(ServerConfig.from(set), onFatal, meters);
                 set.warnings().forEach(LOG::warn);
                 return server;
             } catch (ConfigException wrong) {

@@ -2,7 +2,9 @@ package io.metastore.testing;
 
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.bootstrap.StoreAdmin;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
@@ -13,6 +15,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -35,8 +38,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * Tests may take {@link MetaStoreServer}, {@link ManagedChannel} or {@link Channel}, {@link URI} (where clients connect to)
  * and this extension as parameters. The channel is the extension's: tests do not close it.
  *
- * <p>Nothing is left when the tests are over: no thread, no port, no file. Used by one thread; several extensions do not
- * meet, so that test classes may run in parallel.
+ * <p>The extension removes its threads, ports and files after the tests. Test classes can run in parallel. Concurrent
+ * methods that share a wiped member take turns.
  */
 public final class MetaStoreExtension
         implements BeforeAllCallback, AfterAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
@@ -47,9 +50,12 @@ public final class MetaStoreExtension
     private final Map<Flag, String> options;
     private final boolean wiped;
     private @Nullable RunningTestMember member;
-    private boolean ofTheClass;
+    /** The ID of the class or method that started the member and will stop it. */
+    private @Nullable String owner;
+    /** Held during each test, so that a concurrent test cannot wipe its keys. */
+    private final ReentrantLock exclusive = new ReentrantLock();
 
-    /** For {@code @ExtendWith}: everything as {@link #builder} has it at first. */
+    /** Uses the defaults of {@link #builder}, for {@code @ExtendWith}. */
     public MetaStoreExtension() {
         this(builder());
     }
@@ -64,30 +70,30 @@ public final class MetaStoreExtension
         return new Builder();
     }
 
-    /** Sets what shall be different. */
+    /** The settings of the member. */
     public static final class Builder {
         private StorageEngine engine = StorageEngine.MEMORY;
         private final Map<Flag, String> options = new EnumMap<>(Flag.class);
         private boolean wiped = true;
 
         private Builder() {
-            // What a test writes is not worth waiting for a disk.
+
             options.put(Flag.UNSAFE_NO_FSYNC, "true");
         }
 
-        /** Where the state lives: in memory unless this says otherwise. */
+        /** Sets the storage engine. The default is the in-memory engine. */
         public Builder engine(StorageEngine kind) {
             this.engine = kind;
             return this;
         }
 
-        /** Any option of the server by its flag. */
+        /** Sets a server flag. */
         public Builder option(Flag flag, String value) {
             options.put(flag, value);
             return this;
         }
 
-        /** Whether a member that serves several tests is emptied before each of them; so it is at first. */
+        /** Sets whether a shared member is wiped before each test. The default is true. */
         public Builder wipeBeforeEach(boolean wipe) {
             this.wiped = wipe;
             return this;
@@ -107,70 +113,72 @@ public final class MetaStoreExtension
         return running().server();
     }
 
-    /** A channel to the member that opens no socket; closed by this extension, and another one after {@link #restart}. */
+    /** Returns an in-process channel. The extension closes it, and replaces it on {@link #restart}. */
     public ManagedChannel channel() {
         return running().channel();
     }
 
-    /** Where clients connect to, such as {@code http://127.0.0.1:40123}; the same after {@link #restart}. */
+    /** Returns the client URLs, such as {@code http://127.0.0.1:40123}. They stay the same across {@link #restart}. */
     public List<URI> clientEndpoints() {
         return running().endpoints();
     }
 
     /**
-     * Stops the member as a crash would not, and starts it again on what it left on disk and on the same port. That holds a
-     * state in memory too, as the log of what made it.
+     * Stops the member cleanly and starts it with the same ports and data directory. The in-memory engine recovers its
+     * state from the Raft log.
      */
     public void restart() throws StartException {
         running().restart();
     }
 
-    /** Takes away all keys, leases, users and roles. Revisions go on; watches see the deletions. */
+    /** Disables authentication and removes all keys, leases, alarms, users and roles. Watches see the deletions. */
     public void wipe() {
-        Wipe.of(channel());
-    }
-
-    @Override
-    public void beforeAll(ExtensionContext context) throws IOException, StartException {
-        // A nested class is served by the member of the class around it.
-        if (member == null) {
-            ofTheClass = true;
-            member = RunningTestMember.start(engine, options);
+        StoreAdmin admin = new MemberControl(server()).admin();
+        if (admin.wipe()) {
+            admin.defragment();
         }
     }
 
     @Override
+    public void beforeAll(ExtensionContext context) throws IOException, StartException {
+        if (member == null) {
+            start(context);
+        }
+    }
+
+    @Override
+    @SuppressWarnings("LockNotBeforeTry") // afterEach unlocks
     public void beforeEach(ExtensionContext context) throws IOException, StartException {
         if (member == null) {
-            member = RunningTestMember.start(engine, options);
+            start(context);
         } else if (wiped) {
+            exclusive.lock();
             wipe();
         }
     }
 
     @Override
     public void afterEach(ExtensionContext context) throws IOException {
-        if (!ofTheClass) {
-            stop();
+        if (exclusive.isHeldByCurrentThread()) {
+            exclusive.unlock();
         }
+        stopIfOwner(context);
     }
 
     @Override
     public void afterAll(ExtensionContext context) throws IOException {
-        if (ofTheClass && !isNested(context)) {
-            stop();
-        }
+        stopIfOwner(context);
     }
 
-    private static boolean isNested(ExtensionContext context) {
-        return context.getTestClass().map(Class::getEnclosingClass).isPresent()
-                && context.getParent().flatMap(ExtensionContext::getTestClass).isPresent();
+    private void start(ExtensionContext context) throws IOException, StartException {
+        owner = context.getUniqueId();
+        member = RunningTestMember.start(engine, options);
     }
 
-    private void stop() throws IOException {
+    private void stopIfOwner(ExtensionContext context) throws IOException {
         RunningTestMember stopped = member;
-        member = null;
-        if (stopped != null) {
+        if (stopped != null && context.getUniqueId().equals(owner)) {
+            member = null;
             stopped.close();
         }
     }
@@ -182,7 +190,7 @@ public final class MetaStoreExtension
         return member;
     }
 
-    /** Where the member keeps its files; gone when the tests are over. */
+    /** Returns the data directory, which is deleted after the tests. */
     public Path dataDir() {
         return running().dataDir();
     }

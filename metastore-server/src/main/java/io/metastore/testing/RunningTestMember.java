@@ -5,20 +5,17 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
+import io.metastore.server.files.FileTrees;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Collectors;
 
 /** A member, its channel and its directory, made and removed together. */
 final class RunningTestMember implements AutoCloseable {
-    private static final String LOOPBACK = "127.0.0.1";
 
     private final StorageEngine engine;
     private final Map<Flag, String> options;
@@ -30,7 +27,7 @@ final class RunningTestMember implements AutoCloseable {
         this.engine = engine;
         this.options = options;
         this.dataDir = dataDir;
-        this.server = server(0).start();
+        this.server = builder().build().start();
         this.channel = server.channel();
     }
 
@@ -39,22 +36,27 @@ final class RunningTestMember implements AutoCloseable {
         try {
             return new RunningTestMember(engine, options, dataDir);
         } catch (StartException | RuntimeException failure) {
-            delete(dataDir);
+            FileTrees.delete(dataDir);
             throw failure;
         }
     }
 
-    private MetaStoreServer server(int port) {
+    private MetaStoreServer.Builder builder() {
         MetaStoreServer.Builder builder =
-                MetaStoreServer.builder().dataDir(dataDir).engine(engine).clientAddress(LOOPBACK, port);
+                MetaStoreServer.builder().dataDir(dataDir).engine(engine);
         options.forEach(builder::option);
-        return builder.build();
+        return builder;
     }
 
     void restart() throws StartException {
-        int port = endpoints().get(0).getPort();
+        MetaStoreServer.Builder samePorts = builder();
+        if (options.getOrDefault(Flag.LISTEN_CLIENT_URLS, ":0").matches(".*:0(,.*)?")) {
+            samePorts.option(
+                    Flag.LISTEN_CLIENT_URLS,
+                    endpoints().stream().map(URI::toString).collect(Collectors.joining(",")));
+        }
         stop();
-        server = server(port).start();
+        server = samePorts.build().start();
         channel = server.channel();
     }
 
@@ -71,9 +73,7 @@ final class RunningTestMember implements AutoCloseable {
     }
 
     List<URI> endpoints() {
-        return server.clientEndpoints().stream()
-                .map(endpoint -> URI.create("http://" + endpoint))
-                .toList();
+        return server.clientUrls();
     }
 
     private void stop() {
@@ -84,22 +84,6 @@ final class RunningTestMember implements AutoCloseable {
     @Override
     public void close() throws IOException {
         stop();
-        delete(dataDir);
-    }
-
-    private static void delete(Path directory) throws IOException {
-        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                Files.delete(file);
-                return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult postVisitDirectory(Path emptied, @Nullable IOException failure) throws IOException {
-                Files.delete(emptied);
-                return FileVisitResult.CONTINUE;
-            }
-        });
+        FileTrees.delete(dataDir);
     }
 }

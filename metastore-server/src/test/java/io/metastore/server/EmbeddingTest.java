@@ -19,6 +19,8 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.bootstrap.HostHooks;
+import io.metastore.server.bootstrap.InjectedFaults;
 import io.metastore.server.bootstrap.RunningMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
@@ -356,10 +358,14 @@ class EmbeddingTest {
                 throw new LinkageError("no such library");
             }
         };
-        assertThatThrownBy(() -> RunningMember.start(config, (what, cause) -> {}, () -> {}, broken))
-                .isInstanceOf(LinkageError.class);
+        assertThatThrownBy(() -> RunningMember.start(
+                        config, new HostHooks((what, cause) -> {}, () -> {}, broken, new InjectedFaults(), null)))
+                .hasCauseInstanceOf(LinkageError.class);
 
-        RunningMember.start(config, (what, cause) -> {}, () -> {}, new CompletableFuture<>())
+        RunningMember.start(
+                        config,
+                        new HostHooks(
+                                (what, cause) -> {}, () -> {}, new CompletableFuture<>(), new InjectedFaults(), null))
                 .close();
     }
 

@@ -21,7 +21,9 @@ import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
@@ -52,6 +54,7 @@ class MetaStoreExtensionTest {
     @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
     class ByAnnotation {
         private static MetaStoreServer first;
+        private static Path dataDir;
 
         @Test
         @Order(1)
@@ -94,6 +97,7 @@ class MetaStoreExtensionTest {
         @Test
         @Order(3)
         void aRestartKeepsAStateInMemory(MetaStoreExtension metastore) throws Exception {
+            dataDir = metastore.dataDir();
             put(metastore.channel(), "a");
 
             metastore.restart();
@@ -132,5 +136,28 @@ class MetaStoreExtensionTest {
     void thereIsNoMemberOutsideOfATest() {
         assertThatThrownBy(() -> MetaStoreExtension.builder().build().channel())
                 .isInstanceOf(IllegalStateException.class);
+    }
+
+    @AfterAll
+    static void memberOfAnAnnotatedNestedClassIsStopped() {
+        if (ByAnnotation.dataDir != null) {
+            assertThat(ByAnnotation.dataDir).doesNotExist();
+        }
+    }
+
+    @Nested
+    class WithTls {
+        @RegisterExtension
+        final MetaStoreExtension metastore = MetaStoreExtension.builder()
+                .option(Flag.AUTO_TLS, "true")
+                .option(Flag.LISTEN_CLIENT_URLS, "https://127.0.0.1:0")
+                .build();
+
+        @Test
+        void endpointIsHttpsAndSurvivesRestart() throws Exception {
+            URI before = metastore.clientEndpoints().get(0);
+            metastore.restart();
+            assertThat(metastore.clientEndpoints().get(0)).isEqualTo(before).hasScheme("https");
+        }
     }
 }

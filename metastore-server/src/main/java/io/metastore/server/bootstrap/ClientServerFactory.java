@@ -81,16 +81,19 @@ final class ClientServerFactory {
         private final GrpcServer.Settings settings;
         private final List<ServerServiceDefinition> services;
         private final GrpcServer.Front front;
+        private final ManagedChannel loopback;
 
         private Prepared(
                 ClientListeners listeners,
                 GrpcServer.Settings settings,
                 List<ServerServiceDefinition> services,
-                GrpcServer.Front front) {
+                GrpcServer.Front front,
+                ManagedChannel loopback) {
             this.listeners = listeners;
             this.settings = settings;
             this.services = services;
             this.front = front;
+            this.loopback = loopback;
         }
 
         /** Opens the metrics listeners. They need no leader, so liveness probes pass while the member waits for peers. */
@@ -106,7 +109,7 @@ final class ClientServerFactory {
         RunningMember serve(BooleanSupplier failed) throws IOException {
             listeners.clients().close();
             GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
-            if (config.http().gateway()) {
+            if (config.http().gateway() && !settings.listen().isEmpty()) {
                 // Delayed, so that it slows down neither start-up nor the first clients.
                 var unused = threads.timer()
                         .schedule(
@@ -114,7 +117,7 @@ final class ClientServerFactory {
                                 GATEWAY_WARMUP_DELAY_SECONDS,
                                 TimeUnit.SECONDS);
             }
-            return new RunningMember(closer, grpc, settings.inProcessName());
+            return new RunningMember(closer, grpc, settings.inProcessName(), loopback, replica);
         }
     }
 
@@ -192,7 +195,7 @@ final class ClientServerFactory {
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());
-        return new Prepared(listeners, settings, services, front);
+        return new Prepared(listeners, settings, services, front, loopback);
     }
 
     /** Every request checks this, so the result is cached until the member list changes. */

@@ -20,6 +20,7 @@ import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.data.StartException;
+import io.metastore.server.metrics.HostMeters;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.metrics.binder.MemberMetrics;
 import io.metastore.server.metrics.binder.RaftMetrics;
@@ -44,6 +45,7 @@ import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.WatchConfig;
 import io.metastore.storage.watch.WatchHub;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.URI;
 import java.security.SecureRandom;
@@ -71,7 +73,7 @@ final class MemberStarter {
 
     private final ServerConfig config;
     private final FatalHandler fatal;
-    private final Runnable onRemoved;
+    private final HostHooks host;
     private final CompletableFuture<Void> closing;
     private final Closer closer;
     private final MemberThreads threads;
@@ -86,25 +88,19 @@ final class MemberStarter {
     private final CompletableFuture<Void> dataLoss = new CompletableFuture<>();
 
     /**
-     * @param closing completes when the member must stop; exceptionally after a fatal error
      * @param closer receives every resource as soon as it is open, so that a failed start can release it
      */
-    MemberStarter(
-            ServerConfig config,
-            FatalHandler fatal,
-            Runnable onRemoved,
-            CompletableFuture<Void> closing,
-            Closer closer) {
+    MemberStarter(ServerConfig config, HostHooks host, Closer closer) {
         this.config = config;
         this.fatal = (what, cause) -> {
             KvEngine opened = toAbandon.get();
             if (opened != null) {
                 opened.abandon();
             }
-            fatal.fatal(what, cause);
+            host.fatal().fatal(what, cause);
         };
-        this.onRemoved = onRemoved;
-        this.closing = closing;
+        this.host = host;
+        this.closing = host.closing();
         this.closer = closer;
         this.threads = new MemberThreads(
                 "metastore-" + config.name() + "-",
@@ -168,7 +164,15 @@ final class MemberStarter {
         publish(cluster, replica, config.advertiseClientUrls());
         duties.startUpkeep(config, threads, replica, disk, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
-        closer.register(duties.handover()::handOver); // registered last, so it is the first step of a shutdown
+        exportMetrics(instrumentation, replica);
+        // Registered last, so it is the first step of a shutdown.
+        closer.register(() -> {
+            if (host.faults().isKilled()) {
+                storage.engine().abandon();
+            } else {
+                duties.handover().handOver();
+            }
+        });
         return member;
     }
 
@@ -208,6 +212,7 @@ final class MemberStarter {
                 threads.timer(),
                 this::removed,
                 formerLife));
+        host.faults().attach(network);
         ProposalService.refuseMeanwhile(network);
         PeerHashes hashes = new PeerHashes(state, network, threads.admin(), config.requestTimeout());
         return new Peers(cluster, network, formerLife, hashes);
@@ -302,9 +307,18 @@ final class MemberStarter {
         return member;
     }
 
+    private void exportMetrics(Instrumentation instrumentation, Replica replica) {
+        MeterRegistry registry = host.meters();
+        if (registry != null) {
+            HostMeters meters = closer.register(
+                    new HostMeters(instrumentation.metrics(), registry, config.name(), replica.memberId()));
+            meters.start(threads.factory("meters"));
+        }
+    }
+
     private void removed() {
         removal.complete(null);
-        onRemoved.run();
+        host.onRemoved().run();
     }
 
     private KvEngine openEngine(DataDirectory data) throws IOException {

@@ -1,15 +1,15 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.raft.FatalHandler;
+import io.grpc.Channel;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.grpc.GrpcServer;
+import io.metastore.server.replication.Replica;
 import io.metastore.storage.engine.EngineException;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /** A member that serves clients. {@link MemberStarter} starts it. */
@@ -17,20 +17,26 @@ public final class RunningMember implements AutoCloseable {
     private final Closer closer;
     private final GrpcServer grpc;
     private final String inProcessName;
+    private final Channel loopback;
+    private final Replica replica;
 
-    RunningMember(Closer closer, GrpcServer grpc, String inProcessName) {
+    RunningMember(Closer closer, GrpcServer grpc, String inProcessName, Channel loopback, Replica replica) {
         this.closer = closer;
         this.grpc = grpc;
         this.inProcessName = inProcessName;
+        this.loopback = loopback;
+        this.replica = replica;
     }
 
-    /** Returns when the member serves clients. Fails if {@code closing} completes while it waits for its peers. */
-    public static RunningMember start(
-            ServerConfig config, FatalHandler fatal, Runnable onRemoved, CompletableFuture<Void> closing)
-            throws StartException {
+    /** Returns when the member serves clients. Fails if it is closed while it waits for its peers. */
+    public static RunningMember start(ServerConfig config, HostHooks host) throws StartException {
+        DependencyCheck.run(config.storageEngine());
         Closer closer = new Closer();
         try {
-            return new MemberStarter(config, fatal, onRemoved, closing, closer).build();
+            return new MemberStarter(config, host, closer).build();
+        } catch (LinkageError conflict) {
+            closer.close();
+            throw DependencyCheck.explain(conflict);
         } catch (EngineException failure) {
             closer.close();
             throw new StartException(withReason(failure), failure);
@@ -60,6 +66,18 @@ public final class RunningMember implements AutoCloseable {
 
     public String inProcessName() {
         return inProcessName;
+    }
+
+    public Channel loopback() {
+        return loopback;
+    }
+
+    public Replica replica() {
+        return replica;
+    }
+
+    public StoreAdmin admin() {
+        return new StoreAdmin(replica);
     }
 
     @Override

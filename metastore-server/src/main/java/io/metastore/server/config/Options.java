@@ -31,19 +31,27 @@ public final class Options {
 
     private final List<String> warnings;
     private final Optional<Path> file;
+    /** Whether a program set the values, and can therefore call the member in process. */
+    private final boolean embedded;
 
-    private Options(Map<Flag, String> values, Set<Flag> byVariable, List<String> warnings, Optional<Path> file) {
+    private Options(
+            Map<Flag, String> values,
+            Set<Flag> byVariable,
+            List<String> warnings,
+            Optional<Path> file,
+            boolean embedded) {
         this.values = values;
         this.byVariable = byVariable;
         this.warnings = new ArrayList<>(warnings);
         this.file = file;
+        this.embedded = embedded;
         warnOfWhatDoesNotCount();
     }
 
     public static Options of(Map<Flag, String> values) {
         Map<Flag, String> copy = new EnumMap<>(Flag.class);
         copy.putAll(values);
-        return new Options(copy, Set.of(), List.of(), Optional.empty());
+        return new Options(copy, Set.of(), List.of(), Optional.empty(), true);
     }
 
     /**
@@ -61,10 +69,10 @@ public final class Options {
         if (!file.isEmpty()) {
             Path path = Path.of(file);
             Settings read = ConfigFile.read(path);
-            return new Options(read.values(), Set.of(), read.warnings(), Optional.of(path));
+            return new Options(read.values(), Set.of(), read.warnings(), Optional.of(path), false);
         }
         Set<Flag> byVariable = addEnvironment(settings, environment);
-        return new Options(settings.values(), byVariable, settings.warnings(), Optional.empty());
+        return new Options(settings.values(), byVariable, settings.warnings(), Optional.empty(), false);
     }
 
     /** Returns the flags that the environment set. */
@@ -166,6 +174,11 @@ public final class Options {
 
     public String get(Flag flag) {
         return values.getOrDefault(flag, flag.defaultValue());
+    }
+
+    /** Whether an embedded member has turned these listen URLs off. */
+    boolean opensNoPort(Flag listenUrls) {
+        return embedded && get(listenUrls).isEmpty();
     }
 
     public boolean isSet(Flag flag) {

@@ -83,8 +83,11 @@ public record ServerConfig(
         String name = options.get(Flag.NAME);
         String dataDir = options.get(Flag.DATA_DIR);
         Path directory = Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir);
-        List<URI> listenClient = clientUrls(options, Flag.LISTEN_CLIENT_URLS, problems);
-        List<URI> listenPeer = urls(options, Flag.LISTEN_PEER_URLS, problems);
+        List<URI> listenClient = options.opensNoPort(Flag.LISTEN_CLIENT_URLS)
+                ? List.of()
+                : clientUrls(options, Flag.LISTEN_CLIENT_URLS, problems);
+        List<URI> listenPeer =
+                options.opensNoPort(Flag.LISTEN_PEER_URLS) ? List.of() : urls(options, Flag.LISTEN_PEER_URLS, problems);
         Urls.requireBindable(Flag.LISTEN_CLIENT_URLS.flagName(), listenClient, problems);
         Urls.requireBindable(Flag.LISTEN_PEER_URLS.flagName(), listenPeer, problems);
         List<URI> advertiseClient = DefaultHost.advertised(

@@ -1,14 +1,13 @@
 package io.metastore.server.data;
 
 import io.metastore.raft.DirectoryLock;
+import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
@@ -223,9 +222,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Has the names of what is in a directory survive a power cut. */
     public static void force(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
-        }
+        Fsync.force(directory);
     }
 
     public Path state() {

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.config.NamingConvention;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
@@ -117,7 +118,10 @@ public final class Metrics {
      * @throws IllegalArgumentException if a name is registered with conflicting types or labels
      */
     public String text() {
-        return changing.whileFresh(
-                () -> MetricsText.of(registry().getPrometheusRegistry().scrape()));
+        return MetricsText.of(snapshot());
+    }
+
+    MetricSnapshots snapshot() {
+        return changing.whileFresh(() -> registry().getPrometheusRegistry().scrape());
     }
 }

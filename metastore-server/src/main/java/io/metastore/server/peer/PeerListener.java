@@ -25,6 +25,7 @@ import io.metastore.server.transport.RejectedConnections;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ServerChannel;
 import java.io.IOException;
+import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -136,6 +137,12 @@ final class PeerListener implements AutoCloseable {
             close();
             throw failure;
         }
+    }
+
+    List<SocketAddress> addresses() {
+        return servers.stream()
+                .<SocketAddress>flatMap(server -> server.getListenSockets().stream())
+                .toList();
     }
 
     static int crc32c(byte[] body) {

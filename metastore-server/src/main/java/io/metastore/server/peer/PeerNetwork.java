@@ -6,11 +6,14 @@ import io.metastore.server.config.Listener;
 import io.metastore.server.tls.ServerTls;
 import io.netty.channel.ChannelOption;
 import java.io.IOException;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -69,6 +72,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private final AtomicBoolean ticking = new AtomicBoolean();
     private volatile boolean removed;
     private volatile boolean closed;
+    private volatile Set<URI> blocked = Set.of();
 
     private PeerNetwork(Settings settings, ClusterView cluster) {
         this.settings = settings;
@@ -172,6 +176,25 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         return traffic;
     }
 
+    /** Returns the bound address of each listener. */
+    public List<SocketAddress> listenAddresses() {
+        return listener.addresses();
+    }
+
+    /** Simulates a partition: drops the connections to the peers at these URLs and opens none until the next call. */
+    public void block(Set<URI> urls) {
+        blocked = urls;
+        links.forEach((member, link) -> {
+            if (isBlocked(member)) {
+                link.reset();
+            }
+        });
+    }
+
+    private boolean isBlocked(long member) {
+        return !Collections.disjoint(blocked, addresses.of(member));
+    }
+
     private PeerTraffic trafficWith(long member) {
         return traffic.computeIfAbsent(member, id -> new PeerTraffic());
     }
@@ -182,7 +205,13 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         }
         startTicking();
         return links.computeIfAbsent(
-                member, id -> new PeerLink(id, () -> addresses.of(id), owner, MAX_PENDING_BYTES, trafficWith(id)));
+                member,
+                id -> new PeerLink(
+                        id,
+                        () -> isBlocked(id) ? List.of() : addresses.of(id),
+                        owner,
+                        MAX_PENDING_BYTES,
+                        trafficWith(id)));
     }
 
     // Calls

@@ -1,11 +1,11 @@
 package io.metastore.server.tls;
 
+import io.metastore.storage.internal.OwnerOnly;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -51,12 +51,11 @@ public record SelfSigned(Path directory, List<String> hosts, int years) {
     }
 
     /** Its files, which are made if one is missing. */
-    CertificateFiles files() throws IOException {
+    public CertificateFiles files() throws IOException {
         Path certificate = directory.resolve("cert.pem");
         Path key = directory.resolve("key.pem");
         if (!Files.exists(certificate) || !Files.exists(key)) {
-            Files.createDirectories(
-                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectories(directory, OwnerOnly.directory(directory));
             make(certificate, key);
         }
         return new CertificateFiles(certificate, key);
@@ -88,7 +87,7 @@ public record SelfSigned(Path directory, List<String> hosts, int years) {
             X509Certificate made = new JcaX509CertificateConverter().getCertificate(signed);
             // The key first: a certificate without it would not be replaced.
             Files.deleteIfExists(key);
-            Files.createFile(key, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            Files.createFile(key, OwnerOnly.file(key));
             Files.write(key, pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             Files.write(certificate, pem("CERTIFICATE", made.getEncoded()));
         } catch (GeneralSecurityException | OperatorCreationException impossible) {

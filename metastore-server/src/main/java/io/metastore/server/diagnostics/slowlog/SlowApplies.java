@@ -3,8 +3,10 @@ package io.metastore.server.diagnostics.slowlog;
 import io.metastore.storage.state.Command;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -82,13 +84,13 @@ public final class SlowApplies {
     private void tell(long nanos, String prefix, String request, String response) {
         slow.increment();
         if (log.isOpen()) {
-            log.withUntold(LOG.atWarn())
-                    .addKeyValue("took", SlowLog.text(nanos))
-                    .addKeyValue("expected-duration", SlowLog.text(threshold.toNanos()))
-                    .addKeyValue("prefix", prefix)
-                    .addKeyValue("request", request)
-                    .addKeyValue("response", response)
-                    .log("apply request took too long");
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("took", SlowLog.text(nanos));
+            fields.put("expected-duration", SlowLog.text(threshold.toNanos()));
+            fields.put("prefix", prefix);
+            fields.put("request", request);
+            fields.put("response", response);
+            log.warn(LOG, "apply request took too long", fields);
         }
     }
 

@@ -9,6 +9,8 @@ import io.metastore.server.config.SlowThresholds;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -85,19 +87,17 @@ public final class SlowCalls {
             }
         }
         if (nanos > thresholdNanos && log.isOpen()) {
-            log.withUntold(LOG.atWarn())
-                    .addKeyValue("start time", Instant.now().minusNanos(nanos).toString())
-                    .addKeyValue("time spent", SlowLog.text(nanos))
-                    .addKeyValue("remote", call.remote())
-                    .addKeyValue("response type", "/" + call.method())
-                    .addKeyValue("request count", operations(request))
-                    .addKeyValue("request size", call.requestBytes())
-                    .addKeyValue(
-                            "response count",
-                            request instanceof PutRequest || request instanceof TxnRequest ? 0 : UNKNOWN)
-                    .addKeyValue("response size", responseBytes)
-                    .addKeyValue("request content", RequestText.of(request))
-                    .log("request stats");
+            Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("start time", Instant.now().minusNanos(nanos).toString());
+            fields.put("time spent", SlowLog.text(nanos));
+            fields.put("remote", call.remote());
+            fields.put("response type", "/" + call.method());
+            fields.put("request count", operations(request));
+            fields.put("request size", call.requestBytes());
+            fields.put("response count", request instanceof PutRequest || request instanceof TxnRequest ? 0 : UNKNOWN);
+            fields.put("response size", responseBytes);
+            fields.put("request content", RequestText.of(request));
+            log.warn(LOG, "request stats", fields);
         }
     }
 

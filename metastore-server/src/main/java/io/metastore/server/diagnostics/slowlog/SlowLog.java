@@ -1,9 +1,11 @@
 package io.metastore.server.diagnostics.slowlog;
 
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
@@ -33,9 +35,21 @@ final class SlowLog {
         return false;
     }
 
-    LoggingEventBuilder withUntold(LoggingEventBuilder line) {
-        long before = untold.sumThenReset();
-        return before == 0 ? line : line.addKeyValue("not-told-before", before);
+    /** Logs a warning with these fields, and with the number of lines dropped since the last one. */
+    void warn(Logger logger, String message, Map<String, Object> fields) {
+        long count = untold.sumThenReset();
+        if (count > 0) {
+            fields.put("not-told-before", count);
+        }
+        try {
+            LoggingEventBuilder line = logger.atWarn();
+            for (Map.Entry<String, Object> field : fields.entrySet()) {
+                line = line.addKeyValue(field.getKey(), field.getValue());
+            }
+            line.log(message);
+        } catch (NoSuchMethodError hostHasSlf4j1) {
+            logger.warn("{} {}", message, fields);
+        }
     }
 
     /**

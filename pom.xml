@@ -20,6 +20,7 @@
     <module>metastore-raft</module>
     <module>metastore-storage</module>
     <module>metastore-server</module>
+    <module>metastore-server/metastore-embedded</module>
     <module>metastore-bench</module>
   </modules>
 
@@ -393,6 +394,13 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
+          <configuration>
+            <archive>
+              <manifestEntries>
+                <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
+              </manifestEntries>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -602,6 +610,7 @@
         <compiler.warnings>-Xlint:none</compiler.warnings>
         <enforcer.skip>true</enforcer.skip>
         <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
         <training.skip>true</training.skip>
       </properties>
     </profile>

@@ -12,6 +12,10 @@
   <name>MetaStore API</name>
   <description>etcd's protocol: messages, stubs, error catalogue</description>
 
+  <properties>
+    <module.name>metastore.api</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.guava</groupId>

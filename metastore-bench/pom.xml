@@ -13,6 +13,7 @@
   <description>Load tests, JMH and the performance report</description>
 
   <properties>
+    <module.name>metastore.bench</module.name>
     <!-- No library: profile release makes nothing of it. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>

@@ -12,6 +12,10 @@
   <name>MetaStore Raft</name>
   <description>SOFAJRaft behind five small types</description>
 
+  <properties>
+    <module.name>metastore.raft</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.alipay.sofa</groupId>

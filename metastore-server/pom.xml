@@ -13,6 +13,7 @@
   <description>gRPC, HTTP, replication, configuration, embedding, command line</description>
 
   <properties>
+    <module.name>metastore.server</module.name>
     <dist.directory>${project.build.directory}/metastore</dist.directory>
   </properties>
 

@@ -12,6 +12,10 @@
   <name>MetaStore Storage</name>
   <description>The replicated state: MVCC, leases, watch hub, on RocksDB</description>
 
+  <properties>
+    <module.name>metastore.storage</module.name>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.metastore</groupId>

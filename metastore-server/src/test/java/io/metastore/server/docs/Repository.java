@@ -11,8 +11,13 @@ import java.util.stream.Stream;
 /** The checkout that the manual describes. Tests run in the server module's directory. */
 final class Repository {
     static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    static final List<String> MODULES =
-            List.of("metastore-api", "metastore-raft", "metastore-storage", "metastore-server", "metastore-bench");
+    static final List<String> MODULES = List.of(
+            "metastore-api",
+            "metastore-raft",
+            "metastore-storage",
+            "metastore-server",
+            "metastore-server/metastore-embedded",
+            "metastore-bench");
 
     private Repository() {}
 

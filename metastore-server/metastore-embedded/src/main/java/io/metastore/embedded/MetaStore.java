@@ -1,0 +1,232 @@
+package io.metastore.embedded;
+
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Flags;
+import io.metastore.embedded.internal.LocalMember;
+import io.metastore.embedded.internal.TempDirectory;
+import io.metastore.server.MetaStoreServer;
+import io.metastore.server.config.Flag;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An etcd v3 member inside this JVM. Thread-safe.
+ *
+ * <pre>{@code
+ * try (MetaStore store = MetaStore.inMemory().start()) {
+ *     store.client().put("greeting", "hello");
+ * }
+ * }</pre>
+ *
+ * <p>A member opens no port unless the builder sets one. It uses daemon threads, installs no shutdown hook and never exits the
+ * JVM. After a fatal error, such as a failed disk write, it closes itself and fails {@link #whenTerminated}.
+ */
+public final class MetaStore implements AutoCloseable {
+    private final LocalMember member;
+    private final ClientRuntime runtime = new ClientRuntime();
+    private final MetaStoreClient client;
+    private final @Nullable TempDirectory temporary;
+    private final CompletableFuture<Void> terminated;
+    private final CompletableFuture<MetaStore> ready;
+
+    private MetaStore(LocalMember member, @Nullable TempDirectory temporary) {
+        this.member = member;
+        this.temporary = temporary;
+        this.client = runtime.newClient(member::channel);
+        this.terminated = member.server().whenTerminated().whenComplete((done, failure) -> release());
+        this.ready = member.whenReady().handle((done, failure) -> {
+            if (failure == null) {
+                return this;
+            }
+            release();
+            throw startupFailure(failure);
+        });
+    }
+
+    /** Configures a member that keeps its state on the heap and loses it on close. Its Raft log is a temporary directory. */
+    public static Builder inMemory() {
+        return new Builder("memory");
+    }
+
+    /** Configures a durable member that keeps its state on the heap, and its Raft log and snapshots in {@code dataDir}. */
+    public static Builder inMemory(Path dataDir) {
+        return new Builder("memory").dataDir(dataDir);
+    }
+
+    /** Configures a durable member that keeps its state in RocksDB. The application must depend on {@code org.rocksdb:rocksdbjni}. */
+    public static Builder onDisk(Path dataDir) {
+        return new Builder("rocksdb").dataDir(dataDir);
+    }
+
+    /** Returns the in-process client. It rejects requests until the member is ready. */
+    public MetaStoreClient client() {
+        return client;
+    }
+
+    /**
+     * Returns the URLs on which the member listens for etcd clients, with the ports actually bound.
+     *
+     * @throws IllegalStateException if the member is not ready
+     */
+    public List<URI> clientEndpoints() {
+        return readyServer().clientUrls();
+    }
+
+    /**
+     * Returns the URLs on which the member listens for peers, with the ports actually bound.
+     *
+     * @throws IllegalStateException if the member is not ready
+     */
+    public List<URI> peerEndpoints() {
+        return readyServer().peerUrls();
+    }
+
+    private MetaStoreServer readyServer() {
+        if (member.channel().isEmpty()) {
+            throw new IllegalStateException("the member is stopped or not ready yet");
+        }
+        return member.server();
+    }
+
+    /** Completes when the member has joined a quorum and serves requests. Fails with {@link StartupException}. */
+    public CompletableFuture<MetaStore> whenReady() {
+        return ready.copy();
+    }
+
+    /** Completes when the member has stopped and released its resources; exceptionally after a failed start or a fatal error. */
+    public CompletableFuture<Void> whenTerminated() {
+        return terminated.copy();
+    }
+
+    /** Transfers Raft leadership and stops the member. Watches fail; leases and locks that are still open expire. Idempotent. */
+    @Override
+    public void close() {
+        member.close();
+        release();
+    }
+
+    private void release() {
+        runtime.close();
+        if (temporary != null) {
+            synchronized (this) {
+                temporary.close();
+            }
+        }
+    }
+
+    private static StartupException startupFailure(Throwable wrapper) {
+        Throwable cause = Objects.requireNonNullElse(wrapper.getCause(), wrapper);
+        return cause instanceof StartupException known
+                ? known
+                : new StartupException(String.valueOf(cause.getMessage()), cause);
+    }
+
+    /** The settings of a member. By default it forms a cluster of its own. Not thread-safe. */
+    public static final class Builder {
+        private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
+
+        private Builder(String engine) {
+            flags.put(Flag.STORAGE_ENGINE, engine);
+            flags.put(Flag.LISTEN_CLIENT_URLS, "");
+            flags.put(Flag.LISTEN_PEER_URLS, "");
+        }
+
+        private Builder dataDir(Path directory) {
+            flags.put(Flag.DATA_DIR, directory.toAbsolutePath().toString());
+            return this;
+        }
+
+        /** Serves etcd clients, {@code /metrics} and {@code /health} at a URL such as {@code http://127.0.0.1:2379}. Port 0 selects a free port. */
+        public Builder listen(URI clientUrl) {
+            flags.put(Flag.LISTEN_CLIENT_URLS, clientUrl.toString());
+            return this;
+        }
+
+        /**
+         * Makes this member one of the initial members of a cluster. It listens on its own peer URL. If that URL has a DNS name,
+         * also set {@code --listen-peer-urls} to an IP address.
+         *
+         * @param name this member's key in {@code peerUrls}
+         * @param peerUrls the name and peer URL of every initial member; the same on all of them
+         */
+        public Builder cluster(String name, Map<String, URI> peerUrls) {
+            URI own = peerUrls.get(name);
+            if (own == null) {
+                throw new IllegalArgumentException("member " + name + " is not one of " + peerUrls.keySet());
+            }
+            flags.put(Flag.NAME, name);
+            flags.replace(Flag.LISTEN_PEER_URLS, "", own.toString());
+            flags.put(Flag.INITIAL_ADVERTISE_PEER_URLS, own.toString());
+            flags.put(
+                    Flag.INITIAL_CLUSTER,
+                    peerUrls.entrySet().stream()
+                            .map(peer -> peer.getKey() + "=" + peer.getValue())
+                            .collect(Collectors.joining(",")));
+            return this;
+        }
+
+        /**
+         * Sets server flags as on the command line, such as {@code --auto-compaction-retention=1h}.
+         *
+         * @throws IllegalArgumentException if a flag is unknown or its value is malformed
+         */
+        public Builder flags(String... arguments) {
+            flags.putAll(Flags.parse(arguments));
+            return this;
+        }
+
+        /**
+         * Starts the member and waits until it is ready. A member of a larger cluster waits for a quorum, without a timeout.
+         *
+         * @throws IllegalArgumentException if the settings are invalid
+         * @throws StartupException if the member cannot start, or the thread is interrupted
+         */
+        public MetaStore start() {
+            MetaStore store = startAsync();
+            try {
+                return store.ready.get();
+            } catch (ExecutionException failed) {
+                throw startupFailure(failed);
+            } catch (InterruptedException interrupted) {
+                store.close();
+                Thread.currentThread().interrupt();
+                throw new StartupException("interrupted while starting", interrupted);
+            }
+        }
+
+        /**
+         * Starts the member in the background; see {@link MetaStore#whenReady}. Closing the result cancels the start.
+         *
+         * @throws IllegalArgumentException if the settings are invalid
+         */
+        public MetaStore startAsync() {
+            Map<Flag, String> all = new EnumMap<>(flags);
+            String clientUrls = all.getOrDefault(Flag.LISTEN_CLIENT_URLS, "");
+            if (!clientUrls.isEmpty()) {
+                all.putIfAbsent(Flag.ADVERTISE_CLIENT_URLS, clientUrls);
+            }
+            if (!all.getOrDefault(Flag.DATA_DIR, "").isEmpty()) {
+                return new MetaStore(new LocalMember(all, Set.of()), null);
+            }
+            TempDirectory temporary = TempDirectory.create();
+            all.put(Flag.DATA_DIR, temporary.path().toString());
+            all.putIfAbsent(Flag.UNSAFE_NO_FSYNC, "true"); // no later start reads this directory
+            try {
+                return new MetaStore(new LocalMember(all, Set.of()), temporary);
+            } catch (RuntimeException invalid) {
+                temporary.close();
+                throw invalid;
+            }
+        }
+    }
+}

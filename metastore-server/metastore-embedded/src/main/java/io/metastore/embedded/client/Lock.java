@@ -1,0 +1,27 @@
+package io.metastore.embedded.client;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * An acquired cluster-wide lock, compatible with {@code etcdctl lock}. It is not reentrant and not tied to a thread.
+ *
+ * <p>A paused or partitioned holder loses the lock when its lease expires. Protect writes with {@link #guard} or
+ * {@link #fencingToken}.
+ */
+public interface Lock extends AutoCloseable {
+    /** Returns a transaction condition that is true only while this lock is held. */
+    Condition guard();
+
+    /** Returns a number that is greater for each later holder, so that other systems can reject an earlier one. */
+    long fencingToken();
+
+    /** Returns the ID of the lease that the client keeps alive for this lock. */
+    long leaseId();
+
+    /** Completes when the lock is released or may have passed to another holder. */
+    CompletableFuture<Void> whenLost();
+
+    /** Releases the lock. If that fails, logs a warning and leaves the lease to expire. */
+    @Override
+    void close();
+}

@@ -1,0 +1,114 @@
+package io.metastore.embedded.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * A blocking client that calls an embedded member without a socket. Its requests pass the same authentication, limits and
+ * audit log as network requests. Thread-safe; it lives as long as its member and needs no closing.
+ *
+ * <p>Reads are linearizable. Keys and text values are stored as UTF-8. A failed request throws {@link RejectedException} or
+ * {@link OutcomeUnknownException}; the client never repeats a write that may have been applied.
+ */
+public interface MetaStoreClient {
+    /** Returns a non-blocking client with the same settings. */
+    AsyncMetaStoreClient async();
+
+    /** Returns a client that logs in as this user, and again whenever its token expires. Reuse it: a login is slow. */
+    MetaStoreClient withCredentials(String user, String password);
+
+    /** Returns a client that waits at most this long for each response. The default is 30 seconds. */
+    MetaStoreClient withTimeout(Duration timeout);
+
+    /** Returns a client whose locks and leaderships outlive a crashed holder by this long. The default is 10 seconds. */
+    MetaStoreClient withLockTtl(Duration ttl);
+
+    Optional<KeyValue> get(String key);
+
+    /** Writes a key and returns the new revision. */
+    default long put(String key, String value) {
+        return put(key, value.getBytes(UTF_8));
+    }
+
+    /** Writes a key and returns the new revision. */
+    long put(String key, byte[] value);
+
+    /** Writes a key that is deleted with the lease, and returns the new revision. */
+    default long put(String key, String value, Lease lease) {
+        return put(key, value.getBytes(UTF_8), lease);
+    }
+
+    /** Writes a key that is deleted with the lease, and returns the new revision. */
+    long put(String key, byte[] value, Lease lease);
+
+    /** Creates a key. Returns false if it exists. */
+    default boolean putIfAbsent(String key, String value) {
+        return putIfAbsent(key, value.getBytes(UTF_8));
+    }
+
+    /** Creates a key. Returns false if it exists. */
+    default boolean putIfAbsent(String key, byte[] value) {
+        return commit(Txn.when(Condition.absent(key)).then(Op.put(key, value))).succeeded();
+    }
+
+    /** Replaces a value and keeps the key's lease. Returns false if the key is absent or has another value. */
+    default boolean compareAndSwap(String key, String expected, String value) {
+        return compareAndSwap(key, expected.getBytes(UTF_8), value.getBytes(UTF_8));
+    }
+
+    /** Replaces a value and keeps the key's lease. Returns false if the key is absent or has another value. */
+    boolean compareAndSwap(String key, byte[] expected, byte[] value);
+
+    /** Deletes a key and returns whether it existed. */
+    boolean delete(String key);
+
+    /** Deletes all keys with a prefix, which must not be empty, and returns their number. */
+    long deletePrefix(String prefix);
+
+    /** Reads the keys with a prefix in pages of 500. The empty prefix matches all keys. */
+    default Scan scan(String prefix) {
+        return scan(prefix, 500);
+    }
+
+    /** Reads the keys with a prefix in pages of {@code pageSize} keys. */
+    Scan scan(String prefix, int pageSize);
+
+    TxnResult commit(Txn txn);
+
+    /** Discards the history before a revision. */
+    void compact(long revision);
+
+    /** Watches a key. The listener receives every change made after this method returns. */
+    default Watch watch(String key, Consumer<WatchEvent> listener) {
+        return watch(key, 0, listener);
+    }
+
+    /** Watches a key from a revision, inclusive. Revision 0 means the next change. */
+    Watch watch(String key, long fromRevision, Consumer<WatchEvent> listener);
+
+    /** Watches the keys with a prefix. The listener receives every change made after this method returns. */
+    default Watch watchPrefix(String prefix, Consumer<WatchEvent> listener) {
+        return watchPrefix(prefix, 0, listener);
+    }
+
+    /** Watches the keys with a prefix from a revision, inclusive. Revision 0 means the next change. */
+    Watch watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener);
+
+    /** Creates a lease. It expires after {@code ttl} unless you call {@link Lease#keepAlive}. */
+    Lease grantLease(Duration ttl);
+
+    /** Waits for a lock. Waiters acquire it in order of arrival. The lock owns all keys under {@code name + "/"}. */
+    Lock lock(String name) throws InterruptedException;
+
+    /** Acquires a lock, or returns empty if another holder keeps it for {@code wait}, which may be zero. */
+    Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException;
+
+    /** Waits until this caller leads an election, with {@code value} as the value that {@link #leader} returns. */
+    Leadership campaign(String election, String value) throws InterruptedException;
+
+    /** Returns the value of an election's leader, or empty if it has no candidate. */
+    Optional<String> leader(String election);
+}

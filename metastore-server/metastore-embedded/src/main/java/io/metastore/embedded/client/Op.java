@@ -1,0 +1,76 @@
+package io.metastore.embedded.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+/** An operation in a {@link Txn}. Immutable. */
+public final class Op {
+    /** The action of an operation. */
+    public enum Kind {
+        GET,
+        PUT,
+        DELETE,
+        DELETE_PREFIX
+    }
+
+    private final Kind kind;
+    private final String key;
+    private final byte[] value;
+    private final long leaseId;
+
+    private Op(Kind kind, String key, byte[] value, long leaseId) {
+        this.kind = kind;
+        this.key = requireNonNull(key, "key");
+        this.value = value;
+        this.leaseId = leaseId;
+    }
+
+    /** Reads a key for {@link TxnResult#get}. */
+    public static Op get(String key) {
+        return new Op(Kind.GET, key, new byte[0], 0);
+    }
+
+    public static Op put(String key, String value) {
+        return new Op(Kind.PUT, key, value.getBytes(UTF_8), 0);
+    }
+
+    public static Op put(String key, byte[] value) {
+        return new Op(Kind.PUT, key, value.clone(), 0);
+    }
+
+    public static Op put(String key, String value, Lease lease) {
+        return new Op(Kind.PUT, key, value.getBytes(UTF_8), lease.id());
+    }
+
+    public static Op put(String key, byte[] value, Lease lease) {
+        return new Op(Kind.PUT, key, value.clone(), lease.id());
+    }
+
+    public static Op delete(String key) {
+        return new Op(Kind.DELETE, key, new byte[0], 0);
+    }
+
+    /** Deletes all keys with a prefix, which must not be empty. */
+    public static Op deletePrefix(String prefix) {
+        return new Op(Kind.DELETE_PREFIX, prefix, new byte[0], 0);
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+
+    /** Returns the key or prefix. */
+    public String key() {
+        return key;
+    }
+
+    /** Returns a copy of the value of a put; empty for other kinds. */
+    public byte[] value() {
+        return value.clone();
+    }
+
+    /** Returns the lease ID of a put, or 0. */
+    public long leaseId() {
+        return leaseId;
+    }
+}

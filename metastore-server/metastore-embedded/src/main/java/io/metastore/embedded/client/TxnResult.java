@@ -1,0 +1,30 @@
+package io.metastore.embedded.client;
+
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The result of a {@link Txn}.
+ *
+ * @param succeeded whether all conditions were true
+ * @param revision the store's revision after the transaction
+ * @param reads the result of the last {@link Op#get} of each key in the branch that ran
+ */
+public record TxnResult(boolean succeeded, long revision, Map<String, Optional<KeyValue>> reads) {
+    public TxnResult {
+        reads = Map.copyOf(reads);
+    }
+
+    /**
+     * Returns the key as the transaction read it, or empty if it did not exist.
+     *
+     * @throws IllegalArgumentException if the branch that ran did not read the key
+     */
+    public Optional<KeyValue> get(String key) {
+        Optional<KeyValue> read = reads.get(key);
+        if (read == null) {
+            throw new IllegalArgumentException("the branch that ran did not read the key " + key);
+        }
+        return read;
+    }
+}

@@ -1,0 +1,19 @@
+package io.metastore.embedded.client;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A subscription to changes. Its listener receives each event once, in revision order, on one thread at a time, and may block.
+ * After a member restart, a lost leader or an expired token, the watch resumes at the next revision.
+ */
+public interface Watch extends AutoCloseable {
+    /**
+     * Completes when the watch is closed. Fails if the listener throws, or with a {@link RejectedException} if the watch cannot
+     * resume: its next revision is compacted, the user has lost the permission, or the member is closed.
+     */
+    CompletableFuture<Void> whenClosed();
+
+    /** Cancels the watch. Does not wait for an event that is being delivered. */
+    @Override
+    void close();
+}

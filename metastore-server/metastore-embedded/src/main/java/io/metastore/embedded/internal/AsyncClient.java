@@ -1,0 +1,109 @@
+package io.metastore.embedded.internal;
+
+import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.Leadership;
+import io.metastore.embedded.client.Lease;
+import io.metastore.embedded.client.Lock;
+import io.metastore.embedded.client.Page;
+import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.client.TxnResult;
+import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.client.WatchEvent;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Completes each call on a client thread. */
+final class AsyncClient implements AsyncMetaStoreClient {
+    private final Rpc rpc;
+    private final KvCalls kv;
+    private final Duration lockTtl;
+
+    AsyncClient(Rpc rpc, Duration lockTtl) {
+        this.rpc = rpc;
+        this.kv = new KvCalls(rpc);
+        this.lockTtl = lockTtl;
+    }
+
+    private <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request) {
+        return Futures.deliver(request, rpc.runtime()::runCallback);
+    }
+
+    @Override
+    public CompletableFuture<Optional<KeyValue>> get(String key) {
+        return deliver(kv.get(key));
+    }
+
+    @Override
+    public CompletableFuture<Long> put(String key, byte[] value) {
+        return deliver(kv.put(key, value, KvCalls.NO_LEASE));
+    }
+
+    @Override
+    public CompletableFuture<Long> put(String key, byte[] value, Lease lease) {
+        return deliver(kv.put(key, value, lease.id()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> compareAndSwap(String key, byte[] expected, byte[] value) {
+        return deliver(kv.replaceIf(Condition.valueIs(key, expected), value));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> delete(String key) {
+        return deliver(kv.delete(Keys.single(key)).thenApply(deleted -> deleted > 0));
+    }
+
+    @Override
+    public CompletableFuture<Long> deletePrefix(String prefix) {
+        return deliver(kv.delete(Keys.prefix(prefix)));
+    }
+
+    @Override
+    public CompletableFuture<Page> scan(String prefix, int pageSize) {
+        return deliver(ScanPage.first(rpc, prefix, pageSize));
+    }
+
+    @Override
+    public CompletableFuture<TxnResult> commit(Txn txn) {
+        return deliver(kv.commit(txn));
+    }
+
+    @Override
+    public CompletableFuture<Void> compact(long revision) {
+        return deliver(kv.compact(revision));
+    }
+
+    @Override
+    public CompletableFuture<Watch> watch(String key, long fromRevision, Consumer<WatchEvent> listener) {
+        return deliver(ResumingWatch.open(rpc, Keys.single(key), fromRevision, listener));
+    }
+
+    @Override
+    public CompletableFuture<Watch> watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener) {
+        return deliver(ResumingWatch.open(rpc, Keys.prefixOrAll(prefix), fromRevision, listener));
+    }
+
+    @Override
+    public CompletableFuture<Lease> grantLease(Duration ttl) {
+        return deliver(GrantedLease.grant(rpc, ttl));
+    }
+
+    @Override
+    public CompletableFuture<Lock> lock(String name) {
+        return Futures.deliver(Candidate.acquire(rpc, name, "", lockTtl), rpc.runtime()::runListener);
+    }
+
+    @Override
+    public CompletableFuture<Leadership> campaign(String election, String value) {
+        return Futures.deliver(Candidate.acquire(rpc, election, value, lockTtl), rpc.runtime()::runListener);
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> leader(String election) {
+        return deliver(Candidate.leader(rpc, election));
+    }
+}

@@ -1,0 +1,147 @@
+package io.metastore.embedded.internal;
+
+import static io.metastore.embedded.internal.Futures.await;
+import static io.metastore.embedded.internal.Futures.awaitInterruptibly;
+
+import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.Leadership;
+import io.metastore.embedded.client.Lease;
+import io.metastore.embedded.client.Lock;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Scan;
+import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.client.TxnResult;
+import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.client.WatchEvent;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+
+/** Waits for each call on the caller's thread. It bypasses {@link AsyncClient} to save a thread switch. */
+final class BlockingClient implements MetaStoreClient {
+    private final Rpc rpc;
+    private final KvCalls kv;
+    private final Duration lockTtl;
+
+    BlockingClient(Rpc rpc, Duration lockTtl) {
+        this.rpc = rpc;
+        this.kv = new KvCalls(rpc);
+        this.lockTtl = lockTtl;
+    }
+
+    static Duration requirePositive(Duration duration, String name) {
+        if (duration.isNegative() || duration.isZero()) {
+            throw new IllegalArgumentException("the " + name + " must be positive: " + duration);
+        }
+        return duration;
+    }
+
+    @Override
+    public AsyncMetaStoreClient async() {
+        return new AsyncClient(rpc, lockTtl);
+    }
+
+    @Override
+    public MetaStoreClient withCredentials(String user, String password) {
+        return new BlockingClient(
+                new Rpc(rpc.runtime(), rpc.channel(), new Login(user, password), rpc.timeout()), lockTtl);
+    }
+
+    @Override
+    public MetaStoreClient withTimeout(Duration timeout) {
+        return new BlockingClient(
+                new Rpc(rpc.runtime(), rpc.channel(), rpc.login(), requirePositive(timeout, "timeout")), lockTtl);
+    }
+
+    @Override
+    public MetaStoreClient withLockTtl(Duration ttl) {
+        return new BlockingClient(rpc, requirePositive(ttl, "time to live"));
+    }
+
+    @Override
+    public Optional<KeyValue> get(String key) {
+        return await(kv.get(key));
+    }
+
+    @Override
+    public long put(String key, byte[] value) {
+        return await(kv.put(key, value, KvCalls.NO_LEASE));
+    }
+
+    @Override
+    public long put(String key, byte[] value, Lease lease) {
+        return await(kv.put(key, value, lease.id()));
+    }
+
+    @Override
+    public boolean compareAndSwap(String key, byte[] expected, byte[] value) {
+        return await(kv.replaceIf(Condition.valueIs(key, expected), value));
+    }
+
+    @Override
+    public boolean delete(String key) {
+        return await(kv.delete(Keys.single(key))) > 0;
+    }
+
+    @Override
+    public long deletePrefix(String prefix) {
+        return await(kv.delete(Keys.prefix(prefix)));
+    }
+
+    @Override
+    public Scan scan(String prefix, int pageSize) {
+        return await(ScanPage.first(rpc, prefix, pageSize));
+    }
+
+    @Override
+    public TxnResult commit(Txn txn) {
+        return await(kv.commit(txn));
+    }
+
+    @Override
+    public void compact(long revision) {
+        await(kv.compact(revision));
+    }
+
+    @Override
+    public Watch watch(String key, long fromRevision, Consumer<WatchEvent> listener) {
+        return await(ResumingWatch.open(rpc, Keys.single(key), fromRevision, listener));
+    }
+
+    @Override
+    public Watch watchPrefix(String prefix, long fromRevision, Consumer<WatchEvent> listener) {
+        return await(ResumingWatch.open(rpc, Keys.prefixOrAll(prefix), fromRevision, listener));
+    }
+
+    @Override
+    public Lease grantLease(Duration ttl) {
+        return await(GrantedLease.grant(rpc, ttl));
+    }
+
+    @Override
+    public Lock lock(String name) throws InterruptedException {
+        return campaign(name, "");
+    }
+
+    @Override
+    public Optional<Lock> tryLock(String name, Duration wait) throws InterruptedException {
+        try {
+            return Optional.of(awaitInterruptibly(Candidate.tryAcquire(rpc, name, lockTtl, wait)));
+        } catch (CancellationException contended) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public Leadership campaign(String election, String value) throws InterruptedException {
+        return awaitInterruptibly(Candidate.acquire(rpc, election, value, lockTtl));
+    }
+
+    @Override
+    public Optional<String> leader(String election) {
+        return await(Candidate.leader(rpc, election));
+    }
+}

@@ -1,0 +1,230 @@
+package io.metastore.embedded.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.Leadership;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.client.WatchEvent;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A place in the queue of a lock or election, with etcd's key layout (client/v3/concurrency). Each candidate creates the key
+ * {@code name/leaseId}, and the oldest key holds the lock. A waiter watches its predecessor; the holder watches its own key.
+ *
+ * <p>The Lock service is not used because its waiters lose their place when their member fails. Here every step is idempotent,
+ * and is retried for as long as the lease lives.
+ */
+final class Candidate implements Leadership, Futures.Releasable {
+    private final Rpc rpc;
+    private final Request request;
+    private final GrantedLease lease;
+    private final String key;
+    private final CompletableFuture<Candidate> acquired;
+    private volatile long createRevision;
+    private volatile @Nullable Watch watch;
+
+    /** The parameters of a campaign. {@code onContended} runs whenever the candidate has to wait for another. */
+    private record Request(String prefix, String value, Runnable onContended) {}
+
+    private Candidate(Rpc rpc, Request request, GrantedLease lease, CompletableFuture<Candidate> acquired) {
+        this.rpc = rpc;
+        this.request = request;
+        this.lease = lease;
+        this.key = request.prefix() + Long.toHexString(lease.id());
+        this.acquired = acquired;
+    }
+
+    /** Completes when the lock is held. Cancelling the result leaves the queue. */
+    static CompletableFuture<Candidate> acquire(Rpc rpc, String name, String value, Duration ttl) {
+        return enqueue(rpc, new Request(prefix(name), requireNonNull(value, "value"), () -> {}), ttl);
+    }
+
+    /** Like {@link #acquire}, but cancels the result if the lock is still contended after {@code wait}. */
+    static CompletableFuture<Candidate> tryAcquire(Rpc rpc, String name, Duration ttl, Duration wait) {
+        requireNonNull(wait, "wait");
+        CompletableFuture<Void> contended = new CompletableFuture<>();
+        CompletableFuture<Candidate> acquired =
+                enqueue(rpc, new Request(prefix(name), "", () -> contended.complete(null)), ttl);
+        Future<?> timer = rpc.runtime().schedule(wait, () -> contended.thenRun(() -> acquired.cancel(false)));
+        acquired.whenComplete((candidate, failure) -> timer.cancel(false));
+        return acquired;
+    }
+
+    static CompletableFuture<Optional<String>> leader(Rpc rpc, String name) {
+        RangeRequest oldest =
+                byAge(prefix(name), RangeRequest.SortOrder.ASCEND).setLimit(1).build();
+        return rpc.call(KVGrpc.getRangeMethod(), oldest)
+                .thenApply(response -> StoredKeyValue.first(response).map(KeyValue::value));
+    }
+
+    private static String prefix(String name) {
+        return Keys.encode(name).toStringUtf8() + "/";
+    }
+
+    private static RangeRequest.Builder byAge(String prefix, RangeRequest.SortOrder order) {
+        return Keys.prefix(prefix)
+                .range()
+                .setSortTarget(RangeRequest.SortTarget.CREATE)
+                .setSortOrder(order);
+    }
+
+    private static CompletableFuture<Candidate> enqueue(Rpc rpc, Request request, Duration ttl) {
+        CompletableFuture<Candidate> acquired = new CompletableFuture<>();
+        GrantedLease.grant(rpc, ttl).whenComplete((lease, failure) -> {
+            if (failure == null) {
+                new Candidate(rpc, request, lease, acquired).start();
+            } else {
+                acquired.completeExceptionally(failure);
+            }
+        });
+        return acquired;
+    }
+
+    private void start() {
+        acquired.whenComplete((candidate, failure) -> {
+            if (failure != null) {
+                release();
+            }
+        });
+        lease.lifetime().whenComplete((done, closed) -> {
+            closeWatch();
+            fail(closed == null ? expired() : closed);
+        });
+        lease.keepAlive();
+        run(this::createKey);
+    }
+
+    private void run(Supplier<CompletableFuture<Void>> step) {
+        if (lease.lifetime().isDone()) {
+            return;
+        }
+        step.get().whenComplete((done, failure) -> {
+            if (failure == null) {
+                return;
+            }
+            if (Errors.isTransient(failure) || Errors.is(failure, Reason.COMPACTED)) {
+                rpc.runtime().retryLater(() -> run(step));
+            } else {
+                fail(failure);
+            }
+        });
+    }
+
+    private CompletableFuture<Void> createKey() {
+        Txn create = Txn.when(Condition.absent(key))
+                .then(Op.put(key, request.value(), lease), Op.get(key))
+                .otherwise(Op.get(key));
+        return new KvCalls(rpc).commit(create).thenAccept(result -> {
+            createRevision = result.get(key).orElseThrow().createRevision();
+            run(this::checkQueue);
+        });
+    }
+
+    private CompletableFuture<Void> checkQueue() {
+        RangeRequest selfAndPredecessor = byAge(request.prefix(), RangeRequest.SortOrder.DESCEND)
+                .setMaxCreateRevision(createRevision)
+                .setLimit(2)
+                .build();
+        return rpc.call(KVGrpc.getRangeMethod(), selfAndPredecessor)
+                .thenCompose(queue -> {
+                    if (queue.getKvsCount() == 0 || queue.getKvs(0).getCreateRevision() != createRevision) {
+                        throw expired();
+                    }
+                    if (queue.getKvsCount() == 1) {
+                        acquired.complete(this);
+                    } else {
+                        request.onContended().run();
+                    }
+                    return awaitDeletion(
+                            queue.getKvs(queue.getKvsCount() - 1).getKey(),
+                            queue.getHeader().getRevision() + 1);
+                })
+                .thenRun(() -> run(this::checkQueue));
+    }
+
+    private CompletableFuture<Void> awaitDeletion(ByteString watched, long fromRevision) {
+        CompletableFuture<Void> deleted = new CompletableFuture<>();
+        Consumer<WatchEvent> listener = event -> {
+            if (event.isDelete()) {
+                deleted.complete(null);
+            }
+        };
+        return ResumingWatch.open(rpc, new Keys(watched, ByteString.EMPTY), fromRevision, listener)
+                .thenCompose(opened -> {
+                    watch = opened;
+                    deleted.thenRun(opened::close);
+                    if (lease.lifetime().isDone()) {
+                        opened.close();
+                    }
+                    return opened.whenClosed();
+                });
+    }
+
+    private void closeWatch() {
+        Watch open = watch;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    private void fail(Throwable failure) {
+        acquired.completeExceptionally(failure);
+        // A holder only stops renewing. Revoking would admit the next holder before the application has reacted.
+        lease.lifetime().complete(null);
+    }
+
+    private RejectedException expired() {
+        return new RejectedException(Reason.LEASE_NOT_FOUND, "the lease or key of the waiter " + key + " is gone");
+    }
+
+    @Override
+    public Condition guard() {
+        return Condition.createdAt(key, createRevision);
+    }
+
+    @Override
+    public long fencingToken() {
+        return createRevision;
+    }
+
+    @Override
+    public long leaseId() {
+        return lease.id();
+    }
+
+    @Override
+    public CompletableFuture<Void> whenLost() {
+        return lease.whenLost();
+    }
+
+    @Override
+    public boolean proclaim(String value) {
+        return Futures.await(new KvCalls(rpc).replaceIf(guard(), value.getBytes(UTF_8)));
+    }
+
+    @Override
+    public void release() {
+        lease.release();
+    }
+
+    @Override
+    public void close() {
+        lease.close();
+    }
+}

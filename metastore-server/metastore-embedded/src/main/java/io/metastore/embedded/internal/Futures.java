@@ -1,0 +1,74 @@
+package io.metastore.embedded.internal;
+
+import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.OutcomeUnknownException;
+import io.metastore.embedded.client.RejectedException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+
+/** Passes results from the member's threads to the application's. */
+final class Futures {
+    private Futures() {}
+
+    /** Waits for a request. An interrupt leaves its outcome unknown. */
+    static <T> T await(CompletableFuture<T> request) {
+        try {
+            return awaitInterruptibly(request);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new OutcomeUnknownException(
+                    Reason.INTERRUPTED, "interrupted while waiting for the response", interrupted);
+        }
+    }
+
+    static <T> T awaitInterruptibly(CompletableFuture<T> request) throws InterruptedException {
+        try {
+            return request.get();
+        } catch (InterruptedException interrupted) {
+            abandon(request);
+            throw interrupted;
+        } catch (ExecutionException failed) {
+            throw withCallerStack(Errors.unwrap(failed));
+        }
+    }
+
+    private static MetaStoreException withCallerStack(Throwable failure) {
+        String message = String.valueOf(failure.getMessage());
+        Reason reason = failure instanceof MetaStoreException known ? known.reason() : Reason.OTHER;
+        return failure instanceof RejectedException
+                ? new RejectedException(reason, message)
+                : new OutcomeUnknownException(reason, message, failure);
+    }
+
+    /** Returns a future that completes on {@code executor}. If the application completes it first, the request is abandoned. */
+    static <T> CompletableFuture<T> deliver(CompletableFuture<? extends T> request, Executor executor) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        request.whenComplete((value, failure) -> executor.execute(() -> {
+            if (failure != null) {
+                result.completeExceptionally(Errors.unwrap(failure));
+            } else if (!result.complete(value)) {
+                abandon(request);
+            }
+        }));
+        result.whenComplete((value, failure) -> request.cancel(false));
+        return result;
+    }
+
+    /** Cancels a request, or releases its result if it has one already. */
+    private static void abandon(CompletableFuture<?> request) {
+        request.cancel(false);
+        request.thenAccept(value -> {
+            if (value instanceof Releasable resource) {
+                resource.release();
+            }
+        });
+    }
+
+    /** A result that must be released if it never reaches the application. */
+    interface Releasable {
+        /** Must not block. */
+        void release();
+    }
+}

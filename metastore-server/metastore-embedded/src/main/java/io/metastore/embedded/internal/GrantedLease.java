@@ -1,0 +1,211 @@
+package io.metastore.embedded.internal;
+
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrantResponse;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.embedded.client.Lease;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A lease and its renewals. The local deadline counts from when the last successful request was sent, so it passes before the
+ * leader expires the lease.
+ */
+final class GrantedLease implements Lease, Futures.Releasable {
+    private static final Logger LOG = LoggerFactory.getLogger(GrantedLease.class);
+    private static final int RENEWALS_PER_TTL = 3;
+
+    private final Rpc rpc;
+    private final long id;
+    private final Duration ttl;
+    private final CompletableFuture<Void> lifetime;
+    private final AtomicBoolean keptAlive = new AtomicBoolean();
+    private final AtomicBoolean released = new AtomicBoolean();
+    private final CompletableFuture<Void> revoked = new CompletableFuture<>();
+    private final AtomicLong renewedNanos;
+
+    private GrantedLease(Rpc rpc, LeaseGrantResponse granted, long sentNanos) {
+        this.rpc = rpc;
+        this.id = granted.getID();
+        this.ttl = Duration.ofSeconds(granted.getTTL());
+        this.renewedNanos = new AtomicLong(sentNanos);
+        this.lifetime = rpc.runtime().newLifetime();
+    }
+
+    static CompletableFuture<GrantedLease> grant(Rpc rpc, Duration ttl) {
+        long seconds = BlockingClient.requirePositive(ttl, "time to live")
+                        .minusNanos(1)
+                        .toSeconds()
+                + 1;
+        long sentNanos = System.nanoTime();
+        CompletableFuture<GrantedLease> result = new CompletableFuture<>();
+        rpc.call(
+                        LeaseGrpc.getLeaseGrantMethod(),
+                        LeaseGrantRequest.newBuilder().setTTL(seconds).build())
+                .thenCompose(granted -> new GrantedLease(rpc, granted, sentNanos).start())
+                .whenComplete((lease, failure) -> {
+                    if (failure != null) {
+                        result.completeExceptionally(failure);
+                    } else if (!result.complete(lease)) {
+                        lease.release();
+                    }
+                });
+        return result;
+    }
+
+    /** A grant that waited for an election has used up much of its local deadline, so it is renewed first. */
+    private CompletableFuture<GrantedLease> start() {
+        CompletableFuture<Void> fresh =
+                age().compareTo(renewalInterval()) > 0 ? renew() : CompletableFuture.completedFuture(null);
+        return fresh.handle((done, failure) -> {
+            new Timer(this::checkDeadline).run();
+            return this;
+        });
+    }
+
+    private Duration age() {
+        return Duration.ofNanos(System.nanoTime() - renewedNanos.get());
+    }
+
+    private Duration renewalInterval() {
+        return ttl.dividedBy(RENEWALS_PER_TTL);
+    }
+
+    private Duration checkDeadline() {
+        Duration left = ttl.minus(age());
+        if (left.isNegative()) {
+            lifetime.complete(null);
+        }
+        return left;
+    }
+
+    @Override
+    public Lease keepAlive() {
+        if (keptAlive.compareAndSet(false, true)) {
+            // Does not wait for the previous renewal, which may be stuck on a failed leader.
+            new Timer(() -> {
+                        renewWithRetries(System.nanoTime());
+                        return renewalInterval();
+                    })
+                    .run();
+        }
+        return this;
+    }
+
+    /** Retries until the next regular renewal takes over. */
+    private void renewWithRetries(long firstNanos) {
+        if (lifetime.isDone()
+                || System.nanoTime() - firstNanos > renewalInterval().toNanos()) {
+            return;
+        }
+        renew().whenComplete((done, failure) -> {
+            if (failure == null) {
+                return;
+            }
+            if (Errors.isTransient(failure)) {
+                rpc.runtime().retryLater(() -> renewWithRetries(firstNanos));
+            } else if (!lifetime.isDone()) {
+                LOG.warn("failed to renew lease {}", Long.toHexString(id), failure);
+            }
+        });
+    }
+
+    private CompletableFuture<Void> renew() {
+        long sentNanos = System.nanoTime();
+        return rpc.call(
+                        LeaseGrpc.getLeaseKeepAliveMethod(),
+                        LeaseKeepAliveRequest.newBuilder().setID(id).build())
+                .thenAccept(response -> {
+                    if (response.getTTL() > 0) {
+                        renewedNanos.updateAndGet(last -> sentNanos - last > 0 ? sentNanos : last);
+                    } else {
+                        lifetime.complete(null);
+                    }
+                });
+    }
+
+    @Override
+    public long id() {
+        return id;
+    }
+
+    @Override
+    public Duration ttl() {
+        return ttl;
+    }
+
+    /** Completes on an internal thread when the lease is lost; exceptionally if the member was closed. */
+    CompletableFuture<Void> lifetime() {
+        return lifetime;
+    }
+
+    @Override
+    public CompletableFuture<Void> whenLost() {
+        return Futures.deliver(lifetime.exceptionally(closed -> null), rpc.runtime()::runListener);
+    }
+
+    @Override
+    public void release() {
+        if (!released.compareAndSet(false, true)) {
+            return;
+        }
+        lifetime.complete(null);
+        rpc.call(
+                        LeaseGrpc.getLeaseRevokeMethod(),
+                        LeaseRevokeRequest.newBuilder().setID(id).build())
+                .whenComplete((response, failure) -> {
+                    if (failure != null
+                            && !Errors.is(failure, Reason.LEASE_NOT_FOUND)
+                            && !Errors.is(failure, Reason.CLOSED)) {
+                        LOG.warn(
+                                "failed to revoke lease {}, leaving it to expire: {}",
+                                Long.toHexString(id),
+                                Errors.unwrap(failure).getMessage());
+                    }
+                    revoked.complete(null);
+                });
+    }
+
+    @Override
+    public void close() {
+        release();
+        revoked.join();
+    }
+
+    /** Repeats a task, after the delay that the task returns, until the lease is lost. */
+    private final class Timer implements Runnable {
+        private final Supplier<Duration> task;
+        private @Nullable Future<?> next;
+
+        Timer(Supplier<Duration> task) {
+            this.task = task;
+            lifetime.whenComplete((done, failure) -> cancel());
+        }
+
+        @Override
+        public void run() {
+            Duration delay = task.get();
+            synchronized (this) {
+                if (!lifetime.isDone()) {
+                    next = rpc.runtime().schedule(delay, this);
+                }
+            }
+        }
+
+        private synchronized void cancel() {
+            if (next != null) {
+                next.cancel(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package io.metastore.embedded.internal;
+
+import com.google.protobuf.ByteString;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.Compare;
+import io.metastore.api.rpc.DeleteRangeResponse;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.RequestOp;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.api.rpc.TxnResponse;
+import io.metastore.embedded.client.Condition;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.Op;
+import io.metastore.embedded.client.Txn;
+import io.metastore.embedded.client.TxnResult;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Converts key-value operations to etcd requests, and their responses to results. */
+record KvCalls(Rpc rpc) {
+    static final long NO_LEASE = 0;
+
+    CompletableFuture<Optional<KeyValue>> get(String key) {
+        return rpc.call(KVGrpc.getRangeMethod(), Keys.single(key).range().build())
+                .thenApply(StoredKeyValue::first);
+    }
+
+    CompletableFuture<Long> put(String key, byte[] value, long leaseId) {
+        return rpc.call(
+                        KVGrpc.getPutMethod(),
+                        putRequest(key, value).setLease(leaseId).build())
+                .thenApply(response -> response.getHeader().getRevision());
+    }
+
+    CompletableFuture<Long> delete(Keys keys) {
+        return rpc.call(KVGrpc.getDeleteRangeMethod(), keys.delete()).thenApply(DeleteRangeResponse::getDeleted);
+    }
+
+    /** Replaces the value of the condition's key if the condition is true. The key keeps its lease. */
+    CompletableFuture<Boolean> replaceIf(Condition condition, byte[] value) {
+        TxnRequest request = TxnRequest.newBuilder()
+                .addCompare(compare(condition))
+                .addSuccess(RequestOp.newBuilder()
+                        .setRequestPut(putRequest(condition.key(), value).setIgnoreLease(true)))
+                .build();
+        return rpc.call(KVGrpc.getTxnMethod(), request).thenApply(TxnResponse::getSucceeded);
+    }
+
+    CompletableFuture<Void> compact(long revision) {
+        if (revision <= 0) {
+            throw new IllegalArgumentException("the revision must be positive: " + revision);
+        }
+        return rpc.call(
+                        KVGrpc.getCompactMethod(),
+                        CompactionRequest.newBuilder().setRevision(revision).build())
+                .thenAccept(response -> {});
+    }
+
+    CompletableFuture<TxnResult> commit(Txn txn) {
+        TxnRequest.Builder request = TxnRequest.newBuilder();
+        txn.conditions().forEach(condition -> request.addCompare(compare(condition)));
+        txn.onSuccess().forEach(op -> request.addSuccess(operation(op)));
+        txn.onFailure().forEach(op -> request.addFailure(operation(op)));
+        return rpc.call(KVGrpc.getTxnMethod(), request.build()).thenApply(response -> result(txn, response));
+    }
+
+    private static TxnResult result(Txn txn, TxnResponse response) {
+        List<Op> branch = response.getSucceeded() ? txn.onSuccess() : txn.onFailure();
+        Map<String, Optional<KeyValue>> reads = new HashMap<>();
+        for (int i = 0; i < branch.size(); i++) {
+            if (branch.get(i).kind() == Op.Kind.GET) {
+                reads.put(
+                        branch.get(i).key(),
+                        StoredKeyValue.first(response.getResponses(i).getResponseRange()));
+            }
+        }
+        return new TxnResult(response.getSucceeded(), response.getHeader().getRevision(), reads);
+    }
+
+    private static Compare.Builder compare(Condition condition) {
+        Compare.Builder compare =
+                Compare.newBuilder().setKey(Keys.encode(condition.key())).setResult(Compare.CompareResult.EQUAL);
+        return switch (condition.kind()) {
+            case EXISTS ->
+                compare.setTarget(Compare.CompareTarget.CREATE)
+                        .setResult(Compare.CompareResult.GREATER)
+                        .setCreateRevision(0);
+            case VALUE ->
+                compare.setTarget(Compare.CompareTarget.VALUE).setValue(ByteString.copyFrom(condition.value()));
+            case CREATE_REVISION ->
+                compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(condition.revision());
+            case MOD_REVISION -> compare.setTarget(Compare.CompareTarget.MOD).setModRevision(condition.revision());
+        };
+    }
+
+    private static RequestOp.Builder operation(Op op) {
+        RequestOp.Builder request = RequestOp.newBuilder();
+        return switch (op.kind()) {
+            case GET -> request.setRequestRange(Keys.single(op.key()).range());
+            case PUT -> request.setRequestPut(putRequest(op.key(), op.value()).setLease(op.leaseId()));
+            case DELETE -> request.setRequestDeleteRange(Keys.single(op.key()).delete());
+            case DELETE_PREFIX ->
+                request.setRequestDeleteRange(Keys.prefix(op.key()).delete());
+        };
+    }
+
+    private static PutRequest.Builder putRequest(String key, byte[] value) {
+        return PutRequest.newBuilder().setKey(Keys.encode(key)).setValue(ByteString.copyFrom(value));
+    }
+}

@@ -1,0 +1,63 @@
+package io.metastore.embedded.internal;
+
+import io.grpc.Channel;
+import io.metastore.server.MemberControl;
+import io.metastore.server.MetaStoreServer;
+import io.metastore.server.config.Flag;
+import java.net.URI;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** One run of a member, from its start until it stops, with its in-process channel. */
+public final class LocalMember implements AutoCloseable {
+    private final MetaStoreServer server;
+    private final MemberControl control;
+    private final CompletableFuture<Channel> ready;
+    private final CompletableFuture<Void> terminated;
+
+    /**
+     * Starts the member in the background.
+     *
+     * @param blockedPeers peer URLs that the member must not connect to
+     * @throws IllegalArgumentException if a flag is invalid
+     */
+    public LocalMember(Map<Flag, String> flags, Set<URI> blockedPeers) {
+        MetaStoreServer.Builder builder = MetaStoreServer.builder();
+        flags.forEach(builder::option);
+        server = builder.build();
+        control = new MemberControl(server);
+        control.blockPeers(blockedPeers);
+        terminated = server.whenTerminated();
+        ready = server.startAsync().thenApply(started -> control.directChannel());
+    }
+
+    public MetaStoreServer server() {
+        return server;
+    }
+
+    public MemberControl control() {
+        return control;
+    }
+
+    public CompletableFuture<Void> whenReady() {
+        return ready.thenAccept(channel -> {});
+    }
+
+    public boolean isTerminated() {
+        return terminated.isDone();
+    }
+
+    /** Returns the channel while the member serves clients. */
+    public Optional<Channel> channel() {
+        return ready.isDone() && !ready.isCompletedExceptionally() && !isTerminated()
+                ? Optional.of(ready.join())
+                : Optional.empty();
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}

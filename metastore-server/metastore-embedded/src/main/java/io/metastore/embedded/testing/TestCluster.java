@@ -1,0 +1,418 @@
+package io.metastore.embedded.testing;
+
+import static java.util.Objects.requireNonNull;
+
+import io.grpc.Channel;
+import io.metastore.embedded.StartupException;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.internal.ClientRuntime;
+import io.metastore.embedded.internal.Flags;
+import io.metastore.embedded.internal.LocalMember;
+import io.metastore.embedded.internal.TempDirectory;
+import io.metastore.server.MemberControl;
+import io.metastore.server.bootstrap.StoreAdmin;
+import io.metastore.server.config.Flag;
+import io.metastore.server.tls.CertificateFiles;
+import io.metastore.server.tls.SelfSigned;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * A cluster in this JVM, on free loopback ports and in a temporary directory, with fsync off. Thread-safe. It needs no test
+ * framework; {@link MetaStoreTest} manages one for JUnit.
+ *
+ * <pre>{@code
+ * try (TestCluster cluster = TestCluster.start(3)) {
+ *     cluster.leader().kill();
+ *     cluster.leader().client().put("key", "value");
+ * }
+ * }</pre>
+ *
+ * <p>Methods that wait for the cluster throw {@link IllegalStateException} after a minute.
+ */
+public final class TestCluster implements AutoCloseable {
+    /** The administrator of a cluster with {@linkplain Builder#auth authentication}. */
+    public static final String ROOT_USER = "root";
+
+    /** The password of {@link #ROOT_USER}. */
+    public static final String ROOT_PASSWORD = "root-password";
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final long POLL_MILLIS = 10;
+
+    private final TempDirectory directory = TempDirectory.create();
+    private final ClientRuntime runtime = new ClientRuntime();
+    private final List<ReservedPort> ports = new ArrayList<>();
+    private final List<TestMember> members = new CopyOnWriteArrayList<>();
+    private final Map<Flag, String> flags;
+    private final boolean tls;
+    private final boolean auth;
+    private final MetaStoreClient client;
+    private int lastPartition;
+    private boolean closed;
+
+    private TestCluster(Builder builder) {
+        flags = new EnumMap<>(builder.flags);
+        tls = builder.tls;
+        auth = builder.auth;
+        client = newClient(this::route);
+    }
+
+    /** Starts a cluster of in-memory members and waits until all are ready. */
+    public static TestCluster start(int members) {
+        return builder().members(members).start();
+    }
+
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    public List<TestMember> members() {
+        return List.copyOf(members);
+    }
+
+    /** Returns the URLs for etcd clients, including those of stopped members. */
+    public List<URI> clientEndpoints() {
+        return members.stream().map(TestMember::clientEndpoint).toList();
+    }
+
+    public List<URI> peerEndpoints() {
+        return members.stream().map(TestMember::peerEndpoint).toList();
+    }
+
+    /** Returns an in-process client that fails over to a member of the majority. With authentication it logs in as root. */
+    public MetaStoreClient client() {
+        return client;
+    }
+
+    /**
+     * Returns the PEM certificate that TLS clients must trust. It is valid for {@code localhost} and {@code 127.0.0.1}.
+     *
+     * @throws IllegalStateException if TLS is off
+     */
+    public Path certificate() {
+        if (!tls) {
+            throw new IllegalStateException("the cluster was started without TLS");
+        }
+        return Path.of(requireNonNull(flags.get(Flag.CERT_FILE)));
+    }
+
+    /**
+     * Waits until all running members of the majority follow the same Raft leader, and returns it.
+     *
+     * @throws IllegalStateException if too many members are stopped or partitioned to elect one
+     */
+    public TestMember leader() {
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        do {
+            List<TestMember> majority = majority();
+            if (majority.isEmpty()) {
+                throw new IllegalStateException("no quorum: too many members are stopped or partitioned");
+            }
+            Set<Long> leaders = majority.stream()
+                    .map(member -> member.control().map(MemberControl::leaderId).orElse(0L))
+                    .collect(Collectors.toSet());
+            for (TestMember member : majority) {
+                if (member.control()
+                        .filter(control -> leaders.equals(Set.of(control.memberId())))
+                        .isPresent()) {
+                    return member;
+                }
+            }
+            try {
+                Thread.sleep(POLL_MILLIS);
+            } catch (InterruptedException interrupted) {
+                throw interruptedError(interrupted);
+            }
+        } while (System.nanoTime() - deadline < 0);
+        throw new IllegalStateException("no leader was elected within " + TIMEOUT.toSeconds() + " s");
+    }
+
+    /** Waits for a leader and returns the other running members of the majority. */
+    public List<TestMember> followers() {
+        TestMember leader = leader();
+        return majority().stream().filter(member -> !member.equals(leader)).toList();
+    }
+
+    /** Cuts the peer connections between these members and all others, until {@link #heal}. Clients still reach every member. */
+    public synchronized void partition(TestMember... side) {
+        if (side.length == 0 || !members.containsAll(List.of(side))) {
+            throw new IllegalArgumentException("expected members of this cluster, found " + List.of(side));
+        }
+        lastPartition++;
+        for (TestMember member : side) {
+            member.moveTo(lastPartition);
+        }
+        applyPartitions();
+    }
+
+    /** Removes all partitions. If a quorum is running, waits until its members follow one leader. */
+    public synchronized void heal() {
+        members.forEach(member -> member.moveTo(0));
+        applyPartitions();
+        awaitMajority();
+    }
+
+    /**
+     * Expires a lease now and deletes its keys.
+     *
+     * @throws IllegalArgumentException if the lease does not exist
+     */
+    public void expireLease(long leaseId) {
+        if (!admin().revokeLease(leaseId)) {
+            throw new IllegalArgumentException("no lease has the ID " + leaseId);
+        }
+    }
+
+    /** Discards all history before the current revision, and returns that revision. */
+    public long compact() {
+        long revision = admin().compact();
+        catchUp();
+        return revision;
+    }
+
+    /**
+     * Returns the cluster to its initial state, except that revisions continue. Heals partitions, restarts stopped members,
+     * stops the watches and leases of in-process clients, and removes all keys, leases, alarms, users and roles.
+     */
+    public synchronized void wipe() {
+        runtime.abortAll();
+        members.stream().filter(member -> !member.isRunning()).forEach(TestMember::launch);
+        heal();
+        if (admin().wipe()) {
+            members.forEach(member -> member.control().orElseThrow().admin().defragment());
+        }
+        enableAuthIfConfigured();
+        catchUp();
+    }
+
+    /** Stops all members and deletes their data. Idempotent. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        members.forEach(TestMember::stop);
+        runtime.close();
+        ports.forEach(ReservedPort::close);
+        directory.close();
+    }
+
+    private synchronized void bootstrap(int size) throws IOException {
+        for (int i = 0; i < size; i++) {
+            String name = "m" + i;
+            members.add(new TestMember(
+                    this, name, directory.path().resolve(name), reserve(tls ? "https" : "http"), reserve("http")));
+        }
+        if (tls && !flags.containsKey(Flag.CERT_FILE)) {
+            CertificateFiles files =
+                    new SelfSigned(directory.path().resolve("tls"), List.of("localhost", ReservedPort.HOST), 1).files();
+            flags.put(Flag.CERT_FILE, files.certificate().toString());
+            flags.put(Flag.KEY_FILE, files.key().toString());
+        }
+        flags.put(
+                Flag.INITIAL_CLUSTER,
+                members.stream()
+                        .map(member -> member.name() + "=" + member.peerEndpoint())
+                        .collect(Collectors.joining(",")));
+        members.forEach(TestMember::launch);
+        awaitMajority();
+        enableAuthIfConfigured();
+        catchUp();
+    }
+
+    private URI reserve(String scheme) {
+        ReservedPort port = new ReservedPort();
+        ports.add(port);
+        return port.url(scheme);
+    }
+
+    synchronized LocalMember launch(TestMember member) {
+        if (closed) {
+            throw new IllegalStateException("the cluster is closed");
+        }
+        Map<Flag, String> all = new EnumMap<>(flags);
+        all.put(Flag.NAME, member.name());
+        all.put(Flag.DATA_DIR, member.dataDir().toString());
+        all.put(Flag.LISTEN_CLIENT_URLS, member.clientEndpoint().toString());
+        all.put(Flag.ADVERTISE_CLIENT_URLS, member.clientEndpoint().toString());
+        all.put(Flag.LISTEN_PEER_URLS, member.peerEndpoint().toString());
+        all.put(Flag.INITIAL_ADVERTISE_PEER_URLS, member.peerEndpoint().toString());
+        return new LocalMember(all, unreachableFrom(member));
+    }
+
+    MetaStoreClient newClient(Supplier<Optional<Channel>> route) {
+        MetaStoreClient anonymous = runtime.newClient(route);
+        return auth ? anonymous.withCredentials(ROOT_USER, ROOT_PASSWORD) : anonymous;
+    }
+
+    private Optional<Channel> route() {
+        return majority().stream().flatMap(member -> member.channel().stream()).findFirst();
+    }
+
+    /** Returns the running members that can reach a quorum. */
+    private List<TestMember> majority() {
+        return majorityOf(TestMember::isRunning);
+    }
+
+    private List<TestMember> majorityOf(Predicate<TestMember> counts) {
+        return members.stream().filter(counts).collect(Collectors.groupingBy(TestMember::partition)).values().stream()
+                .filter(side -> side.size() > members.size() / 2)
+                .findAny()
+                .orElse(List.of());
+    }
+
+    /** Waits until the started members that can reach a quorum are ready. Throws as soon as one fails to start. */
+    void awaitMajority() {
+        List<CompletableFuture<Void>> starts = majorityOf(member -> member.run().isPresent()).stream()
+                .flatMap(member -> member.run().stream())
+                .map(LocalMember::whenReady)
+                .toList();
+        if (starts.isEmpty()) {
+            return;
+        }
+        CompletableFuture<Void> all = CompletableFuture.allOf(starts.toArray(CompletableFuture<?>[]::new));
+        starts.forEach(start -> start.whenComplete((ready, failure) -> {
+            if (failure != null) {
+                all.completeExceptionally(failure);
+            }
+        }));
+        try {
+            all.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException failed) {
+            Throwable cause = requireNonNull(failed.getCause());
+            throw new StartupException(String.valueOf(cause.getMessage()), cause);
+        } catch (TimeoutException late) {
+            throw new IllegalStateException("the members were not ready within " + TIMEOUT.toSeconds() + " s", late);
+        } catch (InterruptedException interrupted) {
+            throw interruptedError(interrupted);
+        }
+        leader();
+    }
+
+    private void applyPartitions() {
+        members.forEach(member -> member.run().ifPresent(run -> run.control().blockPeers(unreachableFrom(member))));
+    }
+
+    private Set<URI> unreachableFrom(TestMember member) {
+        return members.stream()
+                .filter(other -> other.partition() != member.partition())
+                .map(TestMember::peerEndpoint)
+                .collect(Collectors.toSet());
+    }
+
+    private StoreAdmin admin() {
+        return leader().control().orElseThrow().admin();
+    }
+
+    private void enableAuthIfConfigured() {
+        if (auth) {
+            admin().enableAuth(ROOT_PASSWORD);
+        }
+    }
+
+    /** Followers check credentials and watch revisions against their own state, so they must have applied a change. */
+    private void catchUp() {
+        majority().forEach(member -> member.control()
+                .ifPresent(control -> control.admin().catchUp()));
+    }
+
+    private static IllegalStateException interruptedError(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new IllegalStateException("interrupted while waiting for the cluster", cause);
+    }
+
+    /** The settings of a test cluster. By default it has one in-memory member, without TLS or authentication. */
+    public static final class Builder {
+        private static final Set<Flag> MANAGED = Set.of(
+                Flag.NAME,
+                Flag.DATA_DIR,
+                Flag.INITIAL_CLUSTER,
+                Flag.LISTEN_CLIENT_URLS,
+                Flag.ADVERTISE_CLIENT_URLS,
+                Flag.LISTEN_PEER_URLS,
+                Flag.INITIAL_ADVERTISE_PEER_URLS);
+
+        private final Map<Flag, String> flags = new EnumMap<>(
+                Map.of(Flag.STORAGE_ENGINE, "memory", Flag.UNSAFE_NO_FSYNC, "true", Flag.BCRYPT_COST, "4"));
+        private int members = 1;
+        private boolean tls;
+        private boolean auth;
+
+        private Builder() {}
+
+        public Builder members(int count) {
+            if (count < 1) {
+                throw new IllegalArgumentException("a cluster needs at least one member, found " + count);
+            }
+            members = count;
+            return this;
+        }
+
+        /** Serves clients over TLS, with a generated {@linkplain TestCluster#certificate certificate}. */
+        public Builder tls(boolean enabled) {
+            tls = enabled;
+            return this;
+        }
+
+        /** Enables authentication, with {@link #ROOT_USER} and {@link #ROOT_PASSWORD}. */
+        public Builder auth(boolean enabled) {
+            auth = enabled;
+            return this;
+        }
+
+        /** Keeps the state in RocksDB, which needs {@code org.rocksdb:rocksdbjni}. Data survives restarts with either engine. */
+        public Builder onDisk(boolean enabled) {
+            flags.put(Flag.STORAGE_ENGINE, enabled ? "rocksdb" : "memory");
+            return this;
+        }
+
+        /**
+         * Sets server flags for all members, such as {@code --max-txn-ops=1024}.
+         *
+         * @throws IllegalArgumentException if a flag is invalid, or sets a member's name, directory or URLs
+         */
+        public Builder flags(String... arguments) {
+            Flags.parse(arguments).forEach((flag, value) -> {
+                if (MANAGED.contains(flag)) {
+                    throw new IllegalArgumentException("the test cluster sets --" + flag.flagName() + " itself");
+                }
+                flags.put(flag, value);
+            });
+            return this;
+        }
+
+        /**
+         * Starts the cluster and waits until all members are ready.
+         *
+         * @throws StartupException if a member cannot start
+         */
+        public TestCluster start() {
+            TestCluster cluster = new TestCluster(this);
+            try {
+                cluster.bootstrap(members);
+                return cluster;
+            } catch (IOException failure) {
+                cluster.close();
+                throw new StartupException("cannot write the TLS certificate: " + failure.getMessage(), failure);
+            } catch (RuntimeException | Error failure) {
+                cluster.close();
+                throw failure;
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.metastore.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.RejectedException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.concurrent.ExecutionException;
+import java.util.function.BooleanSupplier;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+
+/** Assertions shared by the tests. JUnit's default timeout bounds every wait. */
+public final class Checks {
+    private Checks() {}
+
+    public static void assertRejected(Reason reason, ThrowingCallable call) {
+        assertThatThrownBy(() -> {
+                    try {
+                        call.call();
+                    } catch (ExecutionException failed) {
+                        throw failed.getCause();
+                    }
+                })
+                .isInstanceOfSatisfying(RejectedException.class, rejected -> assertThat(rejected.reason())
+                        .isEqualTo(reason));
+    }
+
+    public static void await(BooleanSupplier condition) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            Thread.sleep(5);
+        }
+    }
+
+    /** Posts JSON, written with single quotes, to the gateway and returns the response body. */
+    public static String post(URI endpoint, String route, String json) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(endpoint.resolve("/v3/" + route))
+                .version(HttpClient.Version.HTTP_1_1)
+                .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
+                .build();
+        HttpResponse<String> response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return response.body();
+    }
+}

@@ -1,0 +1,45 @@
+package io.metastore.server;
+
+import io.grpc.Channel;
+import io.metastore.server.bootstrap.StoreAdmin;
+import java.net.URI;
+import java.util.Set;
+
+/**
+ * Privileged access to a server, for MetaStore's own in-process client and test fixtures. Not API: it can change in any release.
+ */
+public final class MemberControl {
+    private final MetaStoreServer server;
+
+    public MemberControl(MetaStoreServer server) {
+        this.server = server;
+    }
+
+    /** Returns the member's own in-process channel. Its callbacks run on the member's threads and must not block. */
+    public Channel directChannel() {
+        return server.running().loopback();
+    }
+
+    public long memberId() {
+        return server.running().replica().memberId();
+    }
+
+    /** Returns the leader that this member knows, or 0. */
+    public long leaderId() {
+        return server.running().replica().raft().leadership().leaderMemberId();
+    }
+
+    public StoreAdmin admin() {
+        return server.running().admin();
+    }
+
+    /** Replaces the peer URLs that the member cannot connect to. */
+    public void blockPeers(Set<URI> urls) {
+        server.faults().blockPeers(urls);
+    }
+
+    /** Rejects all input at once, and stops without a leadership transfer or a flush. */
+    public void kill() {
+        server.kill();
+    }
+}

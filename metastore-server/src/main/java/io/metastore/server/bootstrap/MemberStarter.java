@@ -81,6 +81,8 @@ final class MemberStarter {
     /** The engine, once it is open. After a fatal error it must not flush on close. */
     private final AtomicReference<@Nullable KvEngine> toAbandon = new AtomicReference<>();
 
+    /** Completes when this member has applied all entries that were committed before it started. */
+    private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
     /** Completes when the cluster has removed this member. */
     private final CompletableFuture<Void> removal = new CompletableFuture<>();
 
@@ -162,6 +164,7 @@ final class MemberStarter {
 
         awaitReady(data, replica, peers.formerLife(), callers);
         publish(cluster, replica, config.advertiseClientUrls());
+        caughtUp.complete(null);
         duties.startUpkeep(config, threads, replica, disk, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
         exportMetrics(instrumentation, replica);
@@ -210,6 +213,7 @@ final class MemberStarter {
                 threads.pool("peer-names", 1, NAME_LOOKUP_QUEUE),
                 threads.prefix(),
                 threads.timer(),
+                caughtUp,
                 this::removed,
                 formerLife));
         host.faults().attach(network);

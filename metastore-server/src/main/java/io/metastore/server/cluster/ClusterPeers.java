@@ -18,9 +18,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +45,8 @@ public final class ClusterPeers {
      *
      * @param blocking looks up the names in certificates and stores peer URLs
      * @param dataLoss consulted when a peer reports that this one has served
+     * @param caughtUp completes when the member list is current. Until then it can be older than the stored peer URLs,
+     *     so both are dialed and the stored ones are kept
      * @throws IOException if an address cannot be bound, or the certificate files are unusable
      */
     public static PeerNetwork start(
@@ -53,6 +57,7 @@ public final class ClusterPeers {
             Executor blocking,
             String threadPrefix,
             ScheduledExecutorService timer,
+            CompletableFuture<Void> caughtUp,
             Runnable onRemoved,
             DataLossDetector dataLoss)
             throws IOException {
@@ -80,25 +85,30 @@ public final class ClusterPeers {
                 new View(bootstrap.identity().clusterId(), members, dataLoss));
         PeerUrlFile file = new PeerUrlFile(config.dataDir().resolve("member").resolve("peers"), bootstrap.identity());
         List<Member> contacts = new ArrayList<>(bootstrap.contacts());
-        if (!config.forceNewCluster()) {
-            contacts.addAll(file.peers()); // last, because they are newer than the flags
-        }
+        List<Member> stored = config.forceNewCluster() ? List.of() : file.peers();
+        contacts.addAll(stored); // last, because they are newer than the flags
         file.update(contacts, members.removed());
         for (Member contact : contacts) {
             if (contact.id() != self) {
                 network.suggest(contact.id(), urls(contact));
             }
         }
-        members.onChange(() -> {
-            syncMembers(network, members);
-            storeLater(file, members, blocking);
-        });
+        Object lock = new Object();
+        Runnable sync = () -> {
+            synchronized (lock) { // the apply thread and the starting thread both get here
+                List<Member> possiblyNewer = caughtUp.isDone() ? List.of() : stored;
+                syncMembers(network, members, possiblyNewer);
+                storeLater(file, members, possiblyNewer, blocking);
+            }
+        };
+        members.onChange(sync);
+        var unused = caughtUp.thenRun(sync);
         return network;
     }
 
-    private static void storeLater(PeerUrlFile file, MemberStore members, Executor blocking) {
+    private static void storeLater(PeerUrlFile file, MemberStore members, List<Member> overrides, Executor blocking) {
         try {
-            blocking.execute(() -> file.update(members.members(), members.removed()));
+            blocking.execute(() -> file.update(union(members.members(), overrides), members.removed()));
         } catch (RejectedExecutionException busyOrClosing) {
             LOG.debug("peer URLs are stored with the next change or start", busyOrClosing);
         }
@@ -109,12 +119,19 @@ public final class ClusterPeers {
         return (int) Math.min(Integer.MAX_VALUE, Math.max(LEAST_MESSAGE_BYTES, own));
     }
 
-    private static void syncMembers(PeerNetwork network, MemberStore members) {
+    private static void syncMembers(PeerNetwork network, MemberStore members, List<Member> alternatives) {
         Map<Long, List<URI>> urls = new HashMap<>();
         for (Member member : members.members()) {
             urls.put(member.id(), urls(member));
         }
+        for (Member member : alternatives) {
+            urls.computeIfPresent(member.id(), (id, listed) -> union(listed, urls(member)));
+        }
         network.setMembers(urls);
+    }
+
+    private static <T> List<T> union(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).distinct().toList();
     }
 
     /** Skips invalid URLs: committed data must never crash a member. */

@@ -6,9 +6,12 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
+import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
+import io.metastore.server.data.Identity;
 import io.metastore.server.process.Eventually;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -86,6 +89,45 @@ class LivenessTest {
         remove("m2");
 
         assertAvailableWith(List.of("m3", "m4"), true);
+    }
+
+    @Test
+    void membersThatMovedElectALeaderWithAnOlderAppliedState() throws Exception {
+        start(2, "rocksdb");
+        List<String> names = running();
+        for (String name : names) {
+            stop(name);
+            Files.move(stateOf(name), directory.resolve(name + "-older"));
+        }
+        cluster.restart(names);
+        for (LocalMember member : cluster.members()) {
+            String url = cluster.newPeerUrl(member.name());
+            var request = MemberUpdateRequest.newBuilder()
+                    .setID(member.id())
+                    .addPeerURLs(url)
+                    .build();
+            onLeader(leader -> leader.cluster().memberUpdate(request));
+            Path file =
+                    directory.resolve(member.name().equals("m1") ? "m2" : "m1").resolve("member/peers");
+            Identity reader = new Identity(member.status().getHeader().getClusterId(), 0);
+            Eventually.await(LocalCluster.BOUND, () -> file + " has " + url, () -> new PeerUrlFile(file, reader)
+                    .peers()
+                    .get(0)
+                    .peerUrls()
+                    .contains(url));
+        }
+        // As after a crash before the flush: the log has the new URLs, the state has the old ones.
+        for (String name : names) {
+            stop(name);
+            Files.move(stateOf(name), directory.resolve(name + "-newer"));
+            Files.move(directory.resolve(name + "-older"), stateOf(name));
+        }
+
+        assertAvailableWith(names, true);
+    }
+
+    private Path stateOf(String name) {
+        return directory.resolve(name).resolve("member/state");
     }
 
     private void start(int size, String engine) throws Exception {

@@ -8,9 +8,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Puts a checkpoint in the place of a state directory, by renames, so that a crash leaves the old or the new one whole.
- *
- * <p>{@code d.incoming} is being filled; then {@code d} becomes {@code d.replaced} and {@code d.incoming} becomes {@code d}.
+ * Replaces a state directory with a checkpoint by renaming, so that a crash leaves the old or the
+ * new one intact.
+ * <p>{@code d.incoming} is being filled; then {@code d} becomes {@code d.replaced} and {@code
+ * d.incoming} becomes {@code d}.
  */
 final class Replacement {
     private final Path directory;
@@ -65,7 +66,7 @@ final class Replacement {
             delete(replacement.incoming);
             delete(replacement.replaced);
         } catch (IOException failure) {
-            throw new EngineException("cannot tidy up beside " + directory, failure);
+            throw new EngineException("cannot remove leftover directories next to " + directory, failure);
         }
     }
 

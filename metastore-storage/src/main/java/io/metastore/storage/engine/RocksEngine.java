@@ -21,10 +21,9 @@ import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 
 /**
- * The engine on RocksDB, without RocksDB's log: the raft log is the durable copy of what is not flushed, and flushes are
- * atomic over all buckets.
- *
- * <p>Every call enters the guard, because RocksDB answers use after close by crashing the process.
+ * The RocksDB engine. RocksDB's WAL is disabled: the Raft log is the durable copy of unflushed
+ * writes, and flushes are atomic across buckets.
+ * <p>Every call enters the guard, because using RocksDB after close crashes the process.
  */
 public final class RocksEngine implements KvEngine {
     private static final Duration PATIENCE_WITH_USERS = Duration.ofSeconds(30);
@@ -48,7 +47,10 @@ public final class RocksEngine implements KvEngine {
         this.database = RocksDatabase.open(directory, config);
     }
 
-    /** Opens or creates the state in {@code directory}; refuses damage and what a newer release wrote. */
+    /**
+     * Opens or creates the state in {@code directory}. Fails if it is corrupt or has a newer
+     * format.
+     */
     public static RocksEngine open(Path directory, EngineConfig config) {
         Replacement.finish(directory);
         RocksEngine engine = new RocksEngine(directory, config);
@@ -173,7 +175,7 @@ public final class RocksEngine implements KvEngine {
         Replacement replacement = Replacement.prepare(directory, checkpoint);
         if (!guard.exclude(PATIENCE_WITH_USERS)) {
             throw new EngineException(
-                    String.format(Locale.ROOT, "restore: %d readers of the state did not end", guard.users()));
+                    String.format(Locale.ROOT, "restore: %d readers of the state did not finish", guard.users()));
         }
         try {
             closeDatabase();
@@ -229,7 +231,7 @@ public final class RocksEngine implements KvEngine {
         if (!guard.awaitNoUsers(PATIENCE_WITH_USERS)) {
             // Leaking is better than freeing memory that someone is reading.
             throw new EngineException(
-                    String.format(Locale.ROOT, "close: %d readers of the state did not end", guard.users()));
+                    String.format(Locale.ROOT, "close: %d readers of the state did not finish", guard.users()));
         }
         try {
             if (abandoned) {

@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file for what a cache cannot hold in memory, read by position: from the page cache that costs about a microsecond. It has no
- * name, so nothing of it is left when the process ends, however it ends, and it is never synced. All threads.
- *
- * <p>It is only a cache: when the disk refuses it, it is given up, and everything goes on without it.
+ * An overflow file for a cache. A positional read from the page cache costs about a microsecond.
+ * The file is unlinked, so it disappears however the process exits, and it is never fsynced.
+ * Thread-safe.
+ * <p>After an I/O error the file is disabled and the cache continues without it.
  */
 final class SpillFile implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SpillFile.class);
@@ -66,7 +66,7 @@ final class SpillFile implements AutoCloseable {
                     StandardOpenOption.DELETE_ON_CLOSE);
             return new SpillFile(channel, capacity);
         } catch (IOException failure) {
-            log.warn("no file beside the cache in {}", directory, failure);
+            log.warn("cannot create the cache spill file in {}", directory, failure);
             return null;
         }
     }
@@ -138,7 +138,7 @@ final class SpillFile implements AutoCloseable {
         try {
             channel.close();
         } catch (IOException failure) {
-            log.warn("closing the file beside the cache", failure);
+            log.warn("failed to close the cache spill file", failure);
         }
     }
 
@@ -154,7 +154,7 @@ final class SpillFile implements AutoCloseable {
     private void giveUp(IOException failure) {
         if (!givenUp) {
             givenUp = true;
-            log.warn("the file beside the cache is given up: reads of rarely used keys get slower", failure);
+            log.warn("the cache spill file is disabled: reads of rarely used keys get slower", failure);
         }
     }
 }

@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.interfaces.RSAPublicKey;
 import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 import java.util.Arrays;
@@ -105,6 +106,10 @@ enum JwtAlgorithm {
             return MessageDigest.isEqual(mac(data, key), claimed);
         }
         Signature signature = signature();
+        PSSParameterSpec pss = parameters();
+        if (pss != null) {
+            signature.setParameter(PssSalt.detect(pss, claimed, (RSAPublicKey) key));
+        }
         signature.initVerify((PublicKey) key);
         signature.update(data);
         return signature.verify(claimed);

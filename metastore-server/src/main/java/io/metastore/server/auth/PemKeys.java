@@ -1,6 +1,7 @@
 package io.metastore.server.auth;
 
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -8,7 +9,9 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.InvalidKeySpecException;
@@ -18,7 +21,10 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERNull;
 import org.bouncycastle.asn1.nist.NISTNamedCurves;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
@@ -75,6 +81,24 @@ public final class PemKeys {
         };
     }
 
+    /** Reads the certificates of a PEM file and skips its other blocks and text. Also accepts DER and PKCS#7. */
+    public static X509Certificate[] certificates(byte[] file) throws CertificateException {
+        ByteArrayOutputStream der = new ByteArrayOutputStream();
+        BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1))
+                .results()
+                .filter(block -> block.group(1).equals("CERTIFICATE"))
+                .forEach(block -> der.writeBytes(Base64.getMimeDecoder().decode(block.group(2))));
+        X509Certificate[] certificates = CertificateFactory.getInstance("X.509")
+                .generateCertificates(new ByteArrayInputStream(der.size() == 0 ? file : der.toByteArray()))
+                .stream()
+                .map(X509Certificate.class::cast)
+                .toArray(X509Certificate[]::new);
+        if (certificates.length == 0) {
+            throw new CertificateException("no certificate in the file");
+        }
+        return certificates;
+    }
+
     /**
      * Reads the private key of a certificate from a file that may also hold the certificate.
      *
@@ -88,7 +112,7 @@ public final class PemKeys {
         Matcher matcher = BLOCK.matcher(new String(pem, StandardCharsets.ISO_8859_1));
         while (matcher.find()) {
             String label = matcher.group(1);
-            if (!label.endsWith("PRIVATE KEY")) {
+            if (!label.endsWith("PRIVATE KEY") || label.startsWith("ENCRYPTED")) {
                 continue;
             }
             byte[] der = Base64.getMimeDecoder().decode(matcher.group(2));
@@ -97,7 +121,10 @@ public final class PemKeys {
             requirePair(key, certified);
             return key;
         }
-        throw new InvalidKeySpecException("no private key in the file");
+        throw new InvalidKeySpecException(
+                new String(pem, StandardCharsets.ISO_8859_1).contains("ENCRYPTED")
+                        ? "the private key is encrypted; decrypt it with openssl pkey"
+                        : "no private key in the file");
     }
 
     private static void requirePair(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
@@ -141,10 +168,14 @@ public final class PemKeys {
 
     /** Converts a private key to PKCS#8. {@code curveBits} selects the curve of an EC key that does not name one. */
     private static PKCS8EncodedKeySpec pkcs8(Block block, int curveBits) throws InvalidKeySpecException {
-        return new PKCS8EncodedKeySpec(encode(() -> switch (block.label) {
-            case "RSA PRIVATE KEY" -> new PrivateKeyInfo(rsa(), block.der).getEncoded();
-            case "EC PRIVATE KEY" -> new PrivateKeyInfo(curveOf(block.der, curveBits), block.der).getEncoded();
-            default -> block.der;
+        return new PKCS8EncodedKeySpec(encode(() -> {
+            // Go ignores the label. The field after the version is the modulus in PKCS#1 and the key in SEC 1.
+            ASN1Encodable field = ASN1Sequence.getInstance(block.der).getObjectAt(1);
+            if (field instanceof ASN1Sequence) {
+                return block.der;
+            }
+            return new PrivateKeyInfo(field instanceof ASN1Integer ? rsa() : curveOf(block.der, curveBits), block.der)
+                    .getEncoded();
         }));
     }
 

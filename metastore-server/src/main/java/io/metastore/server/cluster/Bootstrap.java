@@ -8,6 +8,7 @@ import io.metastore.server.config.UrlEquivalence;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
+import io.metastore.server.dns.Resolver;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerDiscovery;
 import io.metastore.storage.cluster.ClusterIds;
@@ -79,7 +80,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             return config.initialCluster();
         }
         try {
-            return ask(new DnsDiscovery(DnsDiscovery.SYSTEM), config);
+            return ask(new DnsDiscovery(Resolver.SYSTEM), config);
         } catch (ConfigException wrong) {
             throw new StartException("error setting up initial cluster: " + wrong.getMessage(), wrong);
         }
@@ -95,7 +96,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * list, but replaying it needs the peers. Queries DNS again unless the flags name them.
      */
     public Bootstrap withOthers(ServerConfig config) {
-        return withOthers(config, new DnsDiscovery(DnsDiscovery.SYSTEM));
+        return withOthers(config, new DnsDiscovery(Resolver.SYSTEM));
     }
 
     Bootstrap withOthers(ServerConfig config, DnsDiscovery dns) {

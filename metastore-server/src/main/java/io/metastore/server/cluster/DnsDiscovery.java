@@ -4,18 +4,13 @@ import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.DiscoverySrv;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.UrlEquivalence;
+import io.metastore.server.dns.Resolver;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
-import javax.naming.Context;
-import javax.naming.NameNotFoundException;
 import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.directory.DirContext;
-import javax.naming.directory.InitialDirContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,17 +19,12 @@ import org.slf4j.LoggerFactory;
  * _etcd-server-ssl._tcp.<domain>} name TLS peers, those of {@code _etcd-server._tcp.<domain>} plaintext peers.
  */
 final class DnsDiscovery {
-    /** Uses the system's name servers. */
-    static final String SYSTEM = "dns:";
-
     private static final Logger LOG = LoggerFactory.getLogger(DnsDiscovery.class);
-    private static final String SRV = "SRV";
 
-    private final String servers;
+    private final Resolver resolver;
 
-    /** @param servers in JNDI syntax, such as {@code dns://10.0.0.1:53} */
-    DnsDiscovery(String servers) {
-        this.servers = servers;
+    DnsDiscovery(Resolver resolver) {
+        this.resolver = resolver;
     }
 
     /**
@@ -51,7 +41,7 @@ final class DnsDiscovery {
         for (String scheme : List.of("https", "http")) {
             String service = (scheme.equals("https") ? "_etcd-server-ssl" : "_etcd-server") + suffix;
             try {
-                places(service + "._tcp." + where.domain())
+                resolver.serviceTargets(service + "._tcp." + where.domain())
                         .forEach(place -> found.add(place + "=" + scheme + "://" + place));
             } catch (NamingException failure) {
                 failures.add("error querying DNS SRV records for %s: %s".formatted(service, failure));
@@ -69,28 +59,5 @@ final class DnsDiscovery {
             throw new ConfigException(String.join("; ", failures));
         }
         return new InitialCluster(members, token);
-    }
-
-    /** Host and port of each record; empty if the name does not exist. */
-    @SuppressWarnings("BanJNDI") // the DNS provider does not deserialize objects
-    private List<String> places(String service) throws NamingException {
-        Properties environment = new Properties();
-        environment.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
-        environment.put(Context.PROVIDER_URL, servers);
-        DirContext dns = new InitialDirContext(environment);
-        try {
-            List<String> places = new ArrayList<>();
-            Attribute records = dns.getAttributes(service, new String[] {SRV}).get(SRV);
-            for (int i = 0; records != null && i < records.size(); i++) {
-                // Priority, weight, port, and a host that ends with a dot.
-                String[] record = String.valueOf(records.get(i)).split(" ", -1);
-                places.add(record[3].replaceAll("\\.$", "") + ":" + record[2]);
-            }
-            return places;
-        } catch (NameNotFoundException unknown) {
-            return List.of();
-        } finally {
-            dns.close();
-        }
     }
 }

@@ -68,10 +68,10 @@ public record AllowedNames(List<String> hosts, List<String> commonNames) {
 
     /** A star stands for the whole first label. */
     private static boolean matches(String pattern, String name) {
-        String wanted = name.toLowerCase(Locale.ROOT);
+        String wanted = name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         String certified = pattern.toLowerCase(Locale.ROOT);
         if (!certified.startsWith("*.")) {
-            return certified.equals(wanted);
+            return certified.equals(wanted) || pattern.equalsIgnoreCase(name);
         }
         int dot = wanted.indexOf('.');
         return dot > 0 && wanted.substring(dot).equals(certified.substring(1));

@@ -1,5 +1,6 @@
 package io.metastore.server.tls;
 
+import io.metastore.server.dns.Resolver;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
@@ -10,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import javax.naming.NamingException;
 
 /**
  * Checks that a client certificate matches the remote address (etcd:
@@ -32,19 +34,31 @@ final class CallerAddress {
                     .formatted(String.join(", ", addresses), caller.getHostAddress())));
         }
         try {
-            return CompletableFuture.runAsync(() -> lookUp(names, caller), lookups);
+            return CompletableFuture.runAsync(() -> lookUp(names, caller, Resolver.SYSTEM), lookups);
         } catch (RejectedExecutionException tooMany) {
             return CompletableFuture.failedFuture(new CertificateException("too many names to look up", tooMany));
         }
     }
 
-    private static void lookUp(List<String> names, InetAddress caller) {
-        boolean known = names.stream().anyMatch(name -> !name.startsWith("*") && leadsTo(name, caller))
-                || isNamed(names, caller.getCanonicalHostName());
-        if (!known) {
-            throw new CompletionException(new CertificateException(
-                    "tls: \"%s\" does not match any of DNSNames %s".formatted(caller.getHostAddress(), names)));
+    static void lookUp(List<String> names, InetAddress caller, Resolver resolver) {
+        // The canonical name covers name services other than DNS and the hosts file.
+        if (names.stream().anyMatch(name -> !name.startsWith("*") && leadsTo(name, caller))
+                || isNamed(names, caller.getCanonicalHostName())) {
+            return;
         }
+        String found;
+        try {
+            List<String> hosts = resolver.namesOf(caller);
+            if (hosts.stream().anyMatch(host -> isNamed(names, host))) {
+                return;
+            }
+            found = hosts.toString();
+        } catch (NamingException failure) {
+            found = failure.toString();
+        }
+        throw new CompletionException(
+                new CertificateException("tls: \"%s\" does not match any of DNSNames %s (reverse lookup: %s)"
+                        .formatted(caller.getHostAddress(), names, found)));
     }
 
     /** Whether a host has one of these names, in which a star stands for any number of labels, as in etcd. */

@@ -38,7 +38,19 @@ public final class CipherSuites {
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
             "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
 
+    private static final Set<String> UNSUPPORTED = Set.of(
+            "TLS_RSA_WITH_RC4_128_SHA",
+            "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+            "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
+            "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+            "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA");
+
     private CipherSuites() {}
+
+    /** Whether etcd accepts this suite but MetaStore skips it. */
+    public static boolean isUnsupported(String name) {
+        return UNSUPPORTED.contains(name);
+    }
 
     /**
      * Parses suite names and adds an error to {@code problems} for each unknown one.
@@ -49,9 +61,13 @@ public final class CipherSuites {
             String suite = OTHER_NAMES.getOrDefault(name, name);
             if (TLS_1_2.contains(suite) || TLS_1_3.contains(suite)) {
                 suites.add(suite);
-            } else {
+            } else if (!isUnsupported(suite)) {
                 problems.add("unexpected TLS cipher suite \"%s\"".formatted(name));
             }
+        }
+        // An empty result would enable the default suites, which the operator has excluded.
+        if (!names.isEmpty() && UNSUPPORTED.containsAll(names)) {
+            problems.add("--cipher-suites has only RC4 and 3DES suites, which are not supported; add an AES-GCM suite");
         }
         return suites;
     }

@@ -47,6 +47,7 @@ final class ClientCertificates {
         }
         refuseRevoked(chain);
         X509Certificate leaf = (X509Certificate) chain[0];
+        ChainVerifier.checkValidity(leaf); // a resumed session can outlive its certificate
         allowed.check(leaf);
         return AllowedNames.commonName(leaf);
     }

@@ -1,67 +1,52 @@
 package io.metastore.server.tls;
 
-import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Verifies the certificates of the peers that this member connects to.
- */
+/** Verifies the remote certificate during the handshake of an inbound or outbound connection. */
 final class MemberTrustManager extends X509ExtendedTrustManager {
-    /**
-     * Verifies authorities and host. Null if certificates are self-signed, as there is nothing to verify them against.
-     */
-    private final @Nullable X509ExtendedTrustManager authorities;
+    /** Null for outbound connections under auto TLS, which has no CA. */
+    private final @Nullable ChainVerifier authorities;
 
     private final AllowedNames allowed;
 
-    private MemberTrustManager(@Nullable X509ExtendedTrustManager authorities, AllowedNames allowed) {
+    private MemberTrustManager(@Nullable ChainVerifier authorities, AllowedNames allowed) {
         this.authorities = authorities;
         this.allowed = allowed;
     }
 
-    /** Trusts the authorities of the system if none are configured (Go: RootCAs). */
-    static MemberTrustManager of(TlsConfig config, byte[] trustedCa) throws GeneralSecurityException {
-        if (config.isSelfSigned()) {
-            return new MemberTrustManager(null, config.allowed());
-        }
-        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        factory.init(trustedCa.length == 0 ? null : store(ReloadedContext.certificates(trustedCa)));
-        for (TrustManager manager : factory.getTrustManagers()) {
-            if (manager instanceof X509ExtendedTrustManager extended) {
-                return new MemberTrustManager(extended, config.allowed());
-            }
-        }
-        throw new GeneralSecurityException("no trust manager that verifies hosts");
+    static MemberTrustManager outbound(TlsConfig config, TlsFiles files) throws GeneralSecurityException {
+        return new MemberTrustManager(config.isSelfSigned() ? null : ChainVerifier.of(config, files), config.allowed());
     }
 
-    private static KeyStore store(X509Certificate[] authorities) throws GeneralSecurityException {
-        try {
-            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-            store.load(null, null);
-            for (int i = 0; i < authorities.length; i++) {
-                store.setCertificateEntry("ca" + i, authorities[i]);
-            }
-            return store;
-        } catch (IOException impossible) {
-            throw new GeneralSecurityException(impossible);
-        }
+    /** {@link ClientCertificates} checks the allowed names after the handshake. */
+    static MemberTrustManager inbound(TlsConfig config, TlsFiles files) throws GeneralSecurityException {
+        return new MemberTrustManager(ChainVerifier.of(config, files), AllowedNames.ANY);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         if (authorities != null) {
-            authorities.checkServerTrusted(chain, type, engine);
+            authorities.verify(chain, ChainVerifier.Usage.SERVER);
+            checkHost(chain[0], engine.getPeerHost());
         }
         allowed.check(chain[0]);
+    }
+
+    private static void checkHost(X509Certificate leaf, @Nullable String host) throws CertificateException {
+        if (host == null || !AllowedNames.isFor(leaf, host)) {
+            List<String> names = new ArrayList<>(AllowedNames.alternatives(leaf, AllowedNames.DNS_NAME));
+            names.addAll(AllowedNames.alternatives(leaf, AllowedNames.IP_ADDRESS));
+            throw new CertificateException("x509: certificate is valid for " + names + ", not " + host
+                    + "; add the host to its subjectAltName");
+        }
     }
 
     @Override
@@ -76,21 +61,24 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        throw new CertificateException("this trust manager does not verify clients");
+        if (authorities == null) {
+            throw new CertificateException("no CA to verify clients with");
+        }
+        authorities.verify(chain, ChainVerifier.Usage.CLIENT);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        throw new CertificateException("this trust manager does not verify clients");
+        checkClientTrusted(chain, type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        throw new CertificateException("this trust manager does not verify clients");
+        checkClientTrusted(chain, type);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return authorities == null ? new X509Certificate[0] : authorities.getAcceptedIssuers();
+        return authorities == null ? new X509Certificate[0] : authorities.trusted();
     }
 }

@@ -84,11 +84,11 @@ public final class PeerClientTls {
     private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .applicationProtocolConfig(PROTOCOLS)
-                .trustManager(MemberTrustManager.of(config, files.trustedCa()));
+                .trustManager(MemberTrustManager.outbound(config, files));
         if (files.certificate().length > 0) {
-            X509Certificate[] chain = ReloadedContext.certificates(files.certificate());
+            X509Certificate[] chain = PemKeys.certificates(files.certificate());
             builder.keyManager(PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
         }
-        return Contexts.build(builder, config, files);
+        return Contexts.build(builder, config, Contexts.provider(files, true));
     }
 }

@@ -1,13 +1,12 @@
 package io.metastore.server.tls;
 
 import io.netty.handler.ssl.SslContext;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,8 +56,15 @@ final class ReloadedContext {
             this.loaded = new Loaded(files, maker.make(files));
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {
             throw new IOException(
-                    "TLS files %s, %s cannot be used: %s".formatted(certificate, key, unusable.getMessage()), unusable);
+                    "TLS files %s cannot be used: %s".formatted(paths(), unusable.getMessage()), unusable);
         }
+    }
+
+    private String paths() {
+        return Stream.of(certificate, key, trustedCa)
+                .filter(Objects::nonNull)
+                .map(String::valueOf)
+                .collect(Collectors.joining(", "));
     }
 
     /** By the files as they are now. */
@@ -98,16 +104,5 @@ final class ReloadedContext {
             unreadable = true;
             LOG.warn("TLS files cannot be read: new connections use the previous ones error={}", gone.toString());
         }
-    }
-
-    static X509Certificate[] certificates(byte[] pem) throws CertificateException {
-        X509Certificate[] chain =
-                CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(pem)).stream()
-                        .map(X509Certificate.class::cast)
-                        .toArray(X509Certificate[]::new);
-        if (chain.length == 0) {
-            throw new CertificateException("no certificate in the file");
-        }
-        return chain;
     }
 }

@@ -5,6 +5,7 @@ import io.metastore.server.auth.SecretFiles;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
@@ -87,7 +88,16 @@ public final class ServerTls {
      * Creates the handler of a new connection from the current files.
      */
     public SslHandler newHandler(ByteBufAllocator allocator) {
-        SslHandler handler = context.current().newHandler(allocator);
+        SslContext current = context.current();
+        SslHandler handler = current.newHandler(allocator);
+        if (current instanceof JdkSslContext) {
+            // Unlike Go and BoringSSL, the JDK lets TLS 1.2 clients renegotiate. That fails without cipher suites.
+            handler.handshakeFuture().addListener(done -> {
+                if (handler.engine().getSession().getProtocol().equals("TLSv1.2")) {
+                    handler.engine().setEnabledCipherSuites(new String[0]);
+                }
+            });
+        }
         handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
         return handler;
     }
@@ -121,15 +131,12 @@ public final class ServerTls {
     }
 
     private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
-        X509Certificate[] chain = ReloadedContext.certificates(files.certificate());
+        X509Certificate[] chain = PemKeys.certificates(files.certificate());
         PrivateKey key = PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey());
         SslContextBuilder builder = SslContextBuilder.forServer(key, chain).applicationProtocolConfig(PROTOCOLS);
         if (config.requiresClientCertificate()) {
-            builder.clientAuth(ClientAuth.REQUIRE);
-            if (config.trustedCa() != null) {
-                builder.trustManager(ReloadedContext.certificates(files.trustedCa()));
-            }
+            builder.clientAuth(ClientAuth.REQUIRE).trustManager(MemberTrustManager.inbound(config, files));
         }
-        return Contexts.build(builder, config, files);
+        return Contexts.build(builder, config, Contexts.provider(files, config.requiresClientCertificate()));
     }
 }

@@ -170,7 +170,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         SslHandler handler = context.pipeline().get(SslHandler.class);
         ServerTls tls = offer.tls();
         if (!completion.isSuccess() || tls == null) {
-            reject(context, String.valueOf(completion.cause().getMessage()));
+            reject(context, ConnectionErrors.describe(completion.cause()));
             return;
         }
         SSLSession made = handler.engine().getSession();
@@ -199,8 +199,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             return;
         }
         if (refusal != null) {
-            Throwable cause = refusal.getCause();
-            reject(context, String.valueOf((cause == null ? refusal : cause).getMessage()));
+            reject(context, ConnectionErrors.describe(refusal));
             return;
         }
         state = State.SECURED;

@@ -1,9 +1,18 @@
 package io.metastore.server.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.server.dns.NameServer;
+import io.metastore.server.dns.Resolver;
+import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,5 +32,19 @@ class CallerAddressTest {
     void aStarStandsForAnyNumberOfLabels(String host, boolean isNamed) {
         assertThat(CallerAddress.isNamed(List.of("*.default.svc", "other"), host))
                 .isEqualTo(isNamed);
+    }
+
+    @Test
+    void wildcardMayMatchAnyNameOfTheAddress(@TempDir Path etc) throws Exception {
+        InetAddress caller = InetAddress.getByName("127.0.0.1");
+        try (NameServer dns =
+                new NameServer(Map.of("1.0.0.127.in-addr.arpa", List.of("a.clients.test", "a.peers.test")))) {
+            Resolver resolver = new Resolver(dns.url(), etc);
+
+            assertThatCode(() -> CallerAddress.lookUp(List.of("*.peers.test"), caller, resolver))
+                    .doesNotThrowAnyException();
+            assertThatThrownBy(() -> CallerAddress.lookUp(List.of("*.other.test"), caller, resolver))
+                    .hasMessageContaining("reverse lookup: [a.clients.test, a.peers.test]");
+        }
     }
 }

@@ -1,0 +1,193 @@
+package io.metastore.server.tls;
+
+import io.metastore.server.auth.PemKeys;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.NameConstraintValidatorException;
+import org.bouncycastle.asn1.x509.NameConstraints;
+import org.bouncycastle.asn1.x509.PKIXNameConstraintValidator;
+
+/**
+ * Verifies certificate chains by Go's rules (crypto/x509, Certificate.Verify), on top of the JDK's PKIX path builder.
+ *
+ * <p>Unlike the JDK's trust manager, Go ignores the key usage and Netscape type of the leaf, rejects SHA-1, and applies
+ * the validity period, constraints and extended key usage of every CA, including the trusted one.
+ */
+final class ChainVerifier {
+    private static final String ANY_USAGE = "2.5.29.37.0";
+    private static final String SUBJECT_ALT_NAME = "2.5.29.17";
+    private static final String NAME_CONSTRAINTS = "2.5.29.30";
+    private static final int KEY_CERT_SIGN = 5;
+
+    /** The extended key usage that a chain must allow. */
+    enum Usage {
+        SERVER("serverAuth", "1.3.6.1.5.5.7.3.1"),
+        CLIENT("clientAuth", "1.3.6.1.5.5.7.3.2");
+
+        private final String label;
+        private final String oid;
+
+        Usage(String label, String oid) {
+            this.label = label;
+            this.oid = oid;
+        }
+    }
+
+    private final List<X509Certificate> trusted;
+
+    private ChainVerifier(X509Certificate[] trusted) {
+        this.trusted = List.of(trusted);
+    }
+
+    /** Trusts the configured CA file, or the JVM's CAs if there is none. An empty file is an error. */
+    static ChainVerifier of(TlsConfig config, TlsFiles files) throws GeneralSecurityException {
+        if (config.trustedCa() != null) {
+            return new ChainVerifier(PemKeys.certificates(files.trustedCa()));
+        }
+        TrustManagerFactory system = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        system.init((KeyStore) null);
+        return new ChainVerifier(((X509TrustManager) system.getTrustManagers()[0]).getAcceptedIssuers());
+    }
+
+    X509Certificate[] trusted() {
+        return trusted.toArray(X509Certificate[]::new);
+    }
+
+    /** @param presented the leaf, followed by intermediate CAs in any order */
+    void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
+        X509Certificate leaf = presented[0];
+        checkValidity(leaf);
+        checkUsage(leaf, usage);
+        if (trusted.contains(leaf)) {
+            return;
+        }
+        // During a rotation several trusted CAs have the same name, and any of them may complete the chain.
+        CertificateException failure = null;
+        for (X509Certificate root : trusted) {
+            if (Stream.of(presented)
+                    .anyMatch(each -> each.getIssuerX500Principal().equals(root.getSubjectX500Principal()))) {
+                try {
+                    verifyAgainst(root, presented, usage);
+                    return;
+                } catch (CertificateException rejected) {
+                    failure = rejected;
+                }
+            }
+        }
+        throw failure != null
+                ? failure
+                : rejection(leaf, "signed by unknown authority " + leaf.getIssuerX500Principal());
+    }
+
+    private static void verifyAgainst(X509Certificate root, X509Certificate[] presented, Usage usage)
+            throws CertificateException {
+        checkValidity(root);
+        checkUsage(root, usage);
+        List<X509Certificate> path = buildPath(root, presented);
+        boolean[] keyUsage = root.getKeyUsage();
+        if ((keyUsage != null && !keyUsage[KEY_CERT_SIGN])
+                || (root.getVersion() >= 3 && root.getBasicConstraints() < path.size() - 1)) {
+            throw rejection(root, "may not sign this chain: check its basicConstraints and keyUsage");
+        }
+        for (X509Certificate certificate : path) {
+            if (certificate.getSigAlgName().startsWith("SHA1")) {
+                throw rejection(certificate, "has an insecure SHA-1 signature");
+            }
+            checkUsage(certificate, usage);
+            checkNameConstraints(root, certificate);
+        }
+    }
+
+    /** Returns the verified path from the leaf up to, but without, the root. */
+    private static List<X509Certificate> buildPath(X509Certificate root, X509Certificate[] presented)
+            throws CertificateException {
+        X509CertSelector leaf = new X509CertSelector();
+        leaf.setCertificate(presented[0]);
+        try {
+            PKIXBuilderParameters parameters = new PKIXBuilderParameters(Set.of(new TrustAnchor(root, null)), leaf);
+            parameters.setRevocationEnabled(false); // ClientCertificates checks the configured list
+            parameters.setPolicyQualifiersRejected(false);
+            parameters.addCertStore(
+                    CertStore.getInstance("Collection", new CollectionCertStoreParameters(List.of(presented))));
+            return CertPathBuilder.getInstance("PKIX").build(parameters).getCertPath().getCertificates().stream()
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (GeneralSecurityException noPath) {
+            // The builder reports no cause, so look for the most common one.
+            for (X509Certificate certificate : presented) {
+                checkValidity(certificate);
+            }
+            throw rejection(
+                    presented[0],
+                    "has no valid chain to " + root.getSubjectX500Principal()
+                            + ": check signatures, key sizes, CA constraints and critical extensions");
+        }
+    }
+
+    static void checkValidity(X509Certificate certificate) throws CertificateException {
+        Instant now = Instant.now();
+        Instant from = certificate.getNotBefore().toInstant();
+        Instant until = certificate.getNotAfter().toInstant();
+        if (now.isBefore(from) || now.isAfter(until)) {
+            throw rejection(certificate, "has expired or is not yet valid: it is valid from " + from + " to " + until);
+        }
+    }
+
+    private static void checkUsage(X509Certificate certificate, Usage usage) throws CertificateException {
+        List<String> allowed = certificate.getExtendedKeyUsage();
+        if (allowed != null && !allowed.contains(usage.oid) && !allowed.contains(ANY_USAGE)) {
+            throw rejection(certificate, "specifies an incompatible key usage: extendedKeyUsage lacks " + usage.label);
+        }
+    }
+
+    /** The path builder applies the name constraints of intermediate CAs only. */
+    private static void checkNameConstraints(X509Certificate root, X509Certificate certificate)
+            throws CertificateException {
+        byte[] encoded = root.getExtensionValue(NAME_CONSTRAINTS);
+        byte[] names = certificate.getExtensionValue(SUBJECT_ALT_NAME);
+        if (encoded == null || names == null) {
+            return;
+        }
+        try {
+            NameConstraints constraints = NameConstraints.getInstance(
+                    ASN1OctetString.getInstance(encoded).getOctets());
+            PKIXNameConstraintValidator validator = new PKIXNameConstraintValidator();
+            if (constraints.getPermittedSubtrees() != null) {
+                validator.intersectPermittedSubtree(constraints.getPermittedSubtrees());
+            }
+            if (constraints.getExcludedSubtrees() != null) {
+                Stream.of(constraints.getExcludedSubtrees()).forEach(validator::addExcludedSubtree);
+            }
+            for (GeneralName name : GeneralNames.getInstance(
+                            ASN1OctetString.getInstance(names).getOctets())
+                    .getNames()) {
+                validator.checkPermitted(name);
+                validator.checkExcluded(name);
+            }
+        } catch (NameConstraintValidatorException | IllegalArgumentException violation) {
+            throw rejection(certificate, "violates the name constraints of its CA: " + violation.getMessage());
+        }
+    }
+
+    private static CertificateException rejection(X509Certificate certificate, String reason) {
+        return new CertificateException(
+                "x509: certificate " + reason + " (subject " + certificate.getSubjectX500Principal() + ")");
+    }
+}

@@ -1,12 +1,10 @@
 package io.metastore.server.config;
 
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,9 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.Load;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
  * Reads a YAML or JSON configuration file with etcd's keys (etcd: server/embed/config.go, configYAML).
@@ -29,10 +24,6 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
  * in a security block, or a security flag outside its block, is rejected: ignoring it would weaken security.
  */
 final class ConfigFile {
-    private static final int MAX_BYTES = 1 << 20;
-    private static final Set<String> YAML_1_1_TRUE = Set.of("yes", "on", "y");
-    private static final Set<String> YAML_1_1_FALSE = Set.of("no", "off", "n");
-
     /** Security settings that etcd reads from a block only. */
     private static final Set<Flag> ONLY_IN_BLOCKS = Set.of(
             Flag.CERT_FILE,
@@ -92,6 +83,13 @@ final class ConfigFile {
 
     private static final Map<String, Flag> DISCOVERY = Map.of("token", Flag.DISCOVERY_TOKEN);
 
+    /** Security keys of old sample files. etcd 3.7 ignores them, which can leave a port without client verification. */
+    private static final Map<String, Flag> OLD_KEYS = Map.of(
+            "client-transport-security.ca-file", Flag.TRUSTED_CA_FILE,
+            "peer-transport-security.ca-file", Flag.PEER_TRUSTED_CA_FILE,
+            "peer-transport-security.peer-client-cert-auth", Flag.PEER_CLIENT_CERT_AUTH);
+
+    private final Map<Flag, Object> misplaced = new EnumMap<>(Flag.class);
     private final Settings settings = new Settings();
     private final List<String> problems = new ArrayList<>();
 
@@ -102,7 +100,9 @@ final class ConfigFile {
      */
     static Settings read(Path file) throws ConfigException {
         ConfigFile reader = new ConfigFile();
-        reader.takeAll(load(file));
+        List<@Nullable Object> documents = YamlFile.read(file);
+        documents.stream().limit(1).forEach(reader::takeAll);
+        documents.stream().skip(1).forEach(reader::skipDocument);
         if (!reader.problems.isEmpty()) {
             throw new ConfigException(reader.problems.stream()
                     .map(problem -> file + ": " + problem)
@@ -111,24 +111,13 @@ final class ConfigFile {
         return reader.settings;
     }
 
-    private static @Nullable Object load(Path file) throws ConfigException {
-        try {
-            if (Files.size(file) > MAX_BYTES) {
-                throw new ConfigException(
-                        String.format(Locale.ROOT, "%s: configuration file exceeds %d bytes", file, MAX_BYTES));
-            }
-            // The last duplicate key wins, as in etcd.
-            LoadSettings syntax = LoadSettings.builder()
-                    .setLabel(file.toString())
-                    .setAllowDuplicateKeys(true)
-                    .build();
-            return new Load(syntax).loadFromString(Files.readString(file));
-        } catch (NoSuchFileException missing) {
-            throw new ConfigException("open %s: no such file or directory".formatted(file));
-        } catch (IOException unreadable) {
-            throw new ConfigException("open %s: %s".formatted(file, unreadable.getMessage()));
-        } catch (YamlEngineException noYaml) {
-            throw new ConfigException("%s is not valid YAML: %s".formatted(file, noYaml.getMessage()));
+    /** etcd reads only the first document. */
+    private void skipDocument(@Nullable Object document) {
+        if (document instanceof Map<?, ?> keys
+                && keys.keySet().stream().anyMatch(key -> nameIn(key).endsWith("-transport-security"))) {
+            problems.add("only the first YAML document is read, but a later one has security settings; remove the ---");
+        } else if (document != null) {
+            settings.warn("ignoring a YAML document after the first in the configuration file");
         }
     }
 
@@ -141,6 +130,19 @@ final class ConfigFile {
             return;
         }
         keys.forEach((key, value) -> takeKey(nameIn(key), value));
+        misplaced.forEach(this::checkMisplaced);
+    }
+
+    /** A security key outside its block is harmless if it is off or repeats the block's value. */
+    private void checkMisplaced(Flag flag, Object value) {
+        String key = flag.flagName();
+        if (isOff(value)
+                || asText(key, flag.kind(), value, value instanceof List).equals(Optional.of(settings.valueOf(flag)))) {
+            settings.warn("ignoring a security key outside its block in the configuration file: " + key);
+        } else {
+            problems.add("%s must be set in the %s-transport-security block"
+                    .formatted(key, key.startsWith("peer-") ? "peer" : "client"));
+        }
     }
 
     /** Keys are case-insensitive, as in etcd. */
@@ -156,7 +158,7 @@ final class ConfigFile {
             case "discovery-config" -> takeBlock(key, value, DISCOVERY, true);
             case "proxy" -> {
                 // The v2 proxy was removed, so only "off" is accepted (YAML 1.1 reads it as false).
-                if (value != null && !Set.of("off", "false").contains(value.toString())) {
+                if (!isOff(value)) {
                     problems.add("proxy: the v2 proxy is not supported");
                 }
             }
@@ -174,8 +176,13 @@ final class ConfigFile {
     private void takeFlag(String key, @Nullable Object value) {
         Optional<Flag> flag = Flag.named(key);
         if (flag.isPresent() && ONLY_IN_BLOCKS.contains(flag.get())) {
-            problems.add("%s must be set in the %s-transport-security block"
-                    .formatted(key, key.startsWith("peer-") ? "peer" : "client"));
+            if (value != null) {
+                misplaced.put(flag.get(), value);
+            }
+            return;
+        }
+        if (value != null && DeprecatedFlags.isRemoved(key)) {
+            settings.set(key, "");
             return;
         }
         Optional<FlagKind> kind = Settings.kindOf(key);
@@ -186,6 +193,7 @@ final class ConfigFile {
         }
         asText(key, kind.get(), value, listed(key))
                 .filter(text -> !text.isEmpty() || !isUnsetByEmptiness(key, kind.get()))
+                .filter(text -> !text.equals("0") || !key.equals(Flag.SELF_SIGNED_CERT_VALIDITY.flagName()))
                 .ifPresent(text -> settings.set(key, text));
     }
 
@@ -215,18 +223,41 @@ final class ConfigFile {
                         .ifPresent(text -> settings.put(flag, text));
             } else if (!strict) {
                 settings.warn("unrecognized key in the configuration file: " + key);
-            } else if (!isSoAnyway(key, setting)) {
+            } else if (!isOff(setting)
+                    && !OLD_KEYS.containsKey(nameIn(key))
+                    && !nameIn(key).equals(ALWAYS_SKIPPED)) {
                 problems.add("%s: unknown key; valid keys are %s"
                         .formatted(key, keys.keySet().stream().sorted().collect(Collectors.joining(", "))));
             }
         });
+        entries.forEach((name, setting) -> takeOldKey(block + "." + nameIn(name), setting));
     }
 
-    private static boolean isSoAnyway(String key, @Nullable Object setting) {
-        return setting == null
-                || setting.equals(false)
-                || setting.equals(List.of())
-                || (setting.equals(true) && key.equals(ALWAYS_SKIPPED));
+    /** An old key can enable verification, but cannot disable it or replace the current key's CA. */
+    private void takeOldKey(String key, @Nullable Object value) {
+        Flag flag = OLD_KEYS.get(key);
+        if (flag == null || isOff(value)) {
+            return;
+        }
+        if (isOff(settings.valueOf(flag))) {
+            asText(key, flag.kind(), value, false).ifPresent(text -> settings.put(flag, text));
+        }
+        settings.warn("%s is deprecated; using --%s=%s".formatted(key, flag.flagName(), settings.valueOf(flag)));
+    }
+
+    private static boolean isOff(@Nullable Object value) {
+        return value == null
+                || value.equals("")
+                || value.equals(List.of())
+                || !asBoolean(value).orElse(true);
+    }
+
+    private static boolean isScalar(@Nullable Object value) {
+        return value instanceof String || value instanceof YamlFile.Literal;
+    }
+
+    private static Optional<Boolean> asBoolean(Object value) {
+        return isScalar(value) ? YamlFile.asBoolean(value.toString()) : Optional.empty();
     }
 
     /** Converts a YAML value to flag syntax. Returns empty if it is absent or invalid. */
@@ -240,8 +271,10 @@ final class ConfigFile {
         Optional<String> text =
                 switch (kind) {
                     case TEXT, LIST, URLS, GATES, CLUSTER_STATE, FALLBACK ->
-                        value instanceof String given ? Optional.of(given) : mismatch(key, "a quoted string", value);
-                    case BOOL -> boolAsText(key, value);
+                        value instanceof String || (value instanceof YamlFile.Literal literal && literal.isAlsoString())
+                                ? Optional.of(value.toString())
+                                : mismatch(key, "a quoted string", value);
+                    case BOOL -> asBoolean(value).map(String::valueOf).or(() -> mismatch(key, "true or false", value));
                     case INT, UINT ->
                         wholeNumber(value).map(BigInteger::toString).or(() -> mismatch(key, "an integer", value));
                     case DURATION -> durationAsText(key, value);
@@ -249,18 +282,6 @@ final class ConfigFile {
         Optional<String> problem = text.filter(given -> !given.isEmpty()).flatMap(kind::problemWith);
         problem.ifPresent(wrong -> problems.add("%s: %s: %s".formatted(key, wrong, value)));
         return problem.isPresent() ? Optional.empty() : text;
-    }
-
-    private Optional<String> boolAsText(String key, Object value) {
-        if (value instanceof Boolean) {
-            return Optional.of(value.toString());
-        }
-        // etcd reads YAML 1.1, where these are booleans too.
-        String word = value.toString().toLowerCase(Locale.ROOT);
-        if (YAML_1_1_TRUE.contains(word) || YAML_1_1_FALSE.contains(word)) {
-            return Optional.of(String.valueOf(YAML_1_1_TRUE.contains(word)));
-        }
-        return mismatch(key, "true or false", value);
     }
 
     private Optional<String> durationAsText(String key, Object value) {
@@ -277,6 +298,15 @@ final class ConfigFile {
         if (!(value instanceof List<?> parts)) {
             return mismatch(key, "a list", value);
         }
+        for (Object part : parts) {
+            // Flag syntax would drop or split such an item, and an empty list of allowed names allows every name.
+            if (!isScalar(part)
+                    || (!listed(key)
+                            && (part.toString().isBlank() || part.toString().contains(",")))) {
+                problems.add(key + ": each item must be a non-empty string without commas");
+                return Optional.empty();
+            }
+        }
         return Optional.of(parts.stream().map(String::valueOf).collect(Collectors.joining(",")));
     }
 
@@ -288,10 +318,10 @@ final class ConfigFile {
     /** Accepts 8.589934592e+09 too, which is how templates render large integers. */
     private static Optional<BigInteger> wholeNumber(Object value) {
         try {
-            return value instanceof Number
-                    ? Optional.of(new BigDecimal(value.toString()).toBigIntegerExact())
+            return value instanceof YamlFile.Literal literal && literal.value() instanceof BigDecimal number
+                    ? Optional.of(number.toBigIntegerExact())
                     : Optional.empty();
-        } catch (ArithmeticException | NumberFormatException fraction) {
+        } catch (ArithmeticException fraction) {
             return Optional.empty();
         }
     }

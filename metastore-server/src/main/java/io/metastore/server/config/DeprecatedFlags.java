@@ -88,6 +88,10 @@ final class DeprecatedFlags {
         record Ignored(FlagKind kind) implements Meaning {}
     }
 
+    static boolean isRemoved(String name) {
+        return LEGACY.contains(name) || GONE.containsKey(name);
+    }
+
     static Optional<Meaning> of(String name) {
         if (LEGACY.contains(name)) {
             return Optional.of(new Meaning.Ignored(FlagKind.BOOL));

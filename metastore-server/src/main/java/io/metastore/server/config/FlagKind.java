@@ -65,7 +65,7 @@ public enum FlagKind {
     }
 
     /** Accepts 0x1f, 0b11, 017 and 8_000_000 too (Go: strconv.ParseInt with base 0). */
-    private static Optional<BigInteger> numberIn(String text) {
+    static Optional<BigInteger> numberIn(String text) {
         Matcher number = NUMBER.matcher(text);
         if (text.length() > MAX_DIGITS || !number.matches()) {
             return Optional.empty();

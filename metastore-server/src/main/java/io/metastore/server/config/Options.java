@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.tls.CipherSuites;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -106,7 +107,11 @@ public final class Options {
                 continue;
             }
             Optional<String> problem = kind.get().problemWith(value);
-            if (problem.isPresent()) {
+            if (flag.isEmpty() && (problem.isPresent() || isSuperseded(flagName, settings))) {
+                // etcd 3.7 does not read the variables of deprecated flags, so they must not prevent a start.
+                settings.warn("ignoring deprecated environment variable %s: %s"
+                        .formatted(name, problem.orElse("its replacement is set")));
+            } else if (problem.isPresent()) {
                 problems.add("invalid value \"%s\" for %s: %s".formatted(value, name, problem.get()));
             } else {
                 settings.set(flagName, value);
@@ -121,7 +126,18 @@ public final class Options {
         return added;
     }
 
+    private static boolean isSuperseded(String deprecatedName, Settings settings) {
+        DeprecatedFlags.Meaning meaning = DeprecatedFlags.of(deprecatedName).orElse(null);
+        if (meaning instanceof DeprecatedFlags.Meaning.Gated gated) {
+            return settings.valueOf(Flag.FEATURE_GATES).contains(gated.gate().gateName() + "=");
+        }
+        return meaning instanceof DeprecatedFlags.Meaning.Renamed renamed && settings.isSet(renamed.flag());
+    }
+
     private void warnOfWhatDoesNotCount() {
+        TlsOptions.list(this, Flag.CIPHER_SUITES).stream()
+                .filter(CipherSuites::isUnsupported)
+                .forEach(suite -> warnings.add("skipping unsupported TLS cipher suite " + suite));
         for (Map.Entry<Flag, String> option : values.entrySet()) {
             FlagEffect effect = option.getKey().effect();
             if (effect.kind() == FlagEffect.Kind.NONE && differsFromDefault(option.getKey())) {

@@ -29,10 +29,15 @@ public final class Version {
                 .formatted(ETCD, word("os.name"), word("os.arch"));
     }
 
-    /** Returns the extra line with MetaStore's release, which is read from the jar manifest. */
+    /** Returns the extra line with MetaStore's release. */
     public static String ownText() {
+        return "MetaStore Version: %s%n".formatted(release());
+    }
+
+    /** Returns MetaStore's release, which is read from the jar manifest. */
+    public static String release() {
         String release = Version.class.getPackage().getImplementationVersion();
-        return "MetaStore Version: %s%n".formatted(release == null ? "unknown" : release);
+        return release == null ? "unknown" : release;
     }
 
     private static String word(String property) {

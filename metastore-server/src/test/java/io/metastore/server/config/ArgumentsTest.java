@@ -231,4 +231,23 @@ class ArgumentsTest {
                         .get(Flag.MAX_LEARNERS))
                 .isEqualTo("2");
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ETCD_CONFIG, a.conf",
+        "ETCD_ENABLE_V2, yes",
+        "ETCD_PROXY_DIAL_TIMEOUT, 1s",
+        "ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME, daily",
+        "ETCD_EXPERIMENTAL_MAX_LEARNERS, 9",
+        "ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK, false"
+    })
+    void leftoverVariableOnlyLogsAWarning(String name, String value) throws Exception {
+        Options options = Options.of(
+                Arguments.parse(List.of("--max-learners=2", "--feature-gates=InitialCorruptCheck=true")),
+                Map.of(name, value));
+
+        assertThat(options.values())
+                .isEqualTo(Map.of(Flag.MAX_LEARNERS, "2", Flag.FEATURE_GATES, "InitialCorruptCheck=true"));
+        assertThat(options.warnings()).singleElement().asString().contains(name);
+    }
 }

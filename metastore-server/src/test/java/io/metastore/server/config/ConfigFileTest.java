@@ -226,6 +226,10 @@ class ConfigFileTest {
             client-cert-auth: true                    | client-cert-auth must be set in the client-transport-security block
             client-cert-allowed-cn: x                 | client-cert-allowed-cn must be set in the client-transport-security block
             peer-cert-file: x                         | peer-cert-file must be set in the peer-transport-security block
+            peer-transport-security: {allowed-cn: [~]} | each item must be a non-empty string
+            peer-transport-security: {allowed-cn: ['']} | each item must be a non-empty string
+            peer-transport-security: {allowed-cn: ['a, b']} | each item must be a non-empty string
+            a: &a [*a]                                | contains itself
             proxy: 'on'                               | the v2 proxy is not supported
             - a                                       | expected a mapping, found a list
             a: b: c                                   | is not valid YAML
@@ -240,5 +244,44 @@ class ConfigFileTest {
         assertThatThrownBy(() -> Options.of(Arguments.parse(List.of("--config-file=/no/such")), Map.of()))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage("open /no/such: no such file or directory");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            wal-dir: ~                   | ''
+            enable-pprof: FALSE          | --enable-pprof=false
+            pre-vote: True               | --pre-vote=true
+            pre-vote: "no"               | --pre-vote=false
+            name: no                     | --name=no
+            name: 007                    | --name=007
+            enable-v2: [1]               | ''
+            client-cert-auth: false      | ''
+            self-signed-cert-validity: 0 | ''
+            {cert-file: a, client-transport-security: {cert-file: a}}  | --cert-file=a
+            client-transport-security: {ca-file: a, trusted-ca-file: ""} | --trusted-ca-file=a
+            peer-transport-security: {trusted-ca-file: b, ca-file: a}  | --peer-trusted-ca-file=b
+            peer-transport-security: {peer-client-cert-auth: true, client-cert-auth: false} | --peer-client-cert-auth=true
+            peer-transport-security: {client-cert-auth: true, peer-client-cert-auth: false} | --peer-client-cert-auth=true
+            """)
+    void readsYaml11AndOldKeys(String text, String flags) throws Exception {
+        assertThat(read(text)).hasToString(flags);
+    }
+
+    @Test
+    void securityInALaterDocumentIsRejected() {
+        assertThatThrownBy(() -> read("name: a\n---\nclient-transport-security: {client-cert-auth: true}"))
+                .hasMessageContaining("only the first YAML document");
+    }
+
+    @Test
+    void unsupportedCipherSuiteIsSkippedOnlyIfAnotherRemains() throws Exception {
+        String old = "TLS_RSA_WITH_3DES_EDE_CBC_SHA";
+        String good = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256";
+        Options options = read("cipher-suites: [%s, %s]".formatted(old, good));
+
+        assertThat(ServerConfig.from(options).front().tls().cipherSuites()).containsExactly(good);
+        assertThat(options.warnings()).containsExactly("skipping unsupported TLS cipher suite " + old);
+        assertThatThrownBy(() -> ServerConfig.from(read("cipher-suites: [" + old + "]")))
+                .hasMessageContaining("only RC4 and 3DES");
     }
 }

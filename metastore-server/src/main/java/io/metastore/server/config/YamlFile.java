@@ -1,0 +1,171 @@
+package io.metastore.server.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+import org.snakeyaml.engine.v2.resolver.ScalarResolver;
+import org.snakeyaml.engine.v2.schema.JsonSchema;
+
+/**
+ * Parses a file with the YAML 1.1 rules of etcd's parser (go.yaml.in/yaml/v2: resolve.go, decode.go). A value is null, a
+ * string, a {@link Literal}, a list or a map.
+ */
+final class YamlFile {
+    private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_DEPTH = 32;
+    private static final Tag UNQUOTED = new Tag("!unquoted");
+    private static final Set<Tag> RESOLVED = Set.of(UNQUOTED, Tag.NULL, Tag.BOOL, Tag.INT, Tag.FLOAT);
+    private static final Set<String> NULLS = Set.of("", "~", "null", "Null", "NULL");
+    private static final Set<String> TRUE = Set.of("true", "yes", "on", "y");
+    private static final Set<String> FALSE = Set.of("false", "no", "off", "n");
+    private static final Pattern DECIMAL = Pattern.compile("[-+]?(\\.\\d+|\\d+(\\.\\d*)?)([eE][-+]?\\d{1,3})?");
+    private static final Pattern JSON = Pattern.compile("true|false|-?(0|[1-9]\\d*)(\\.\\d*)?([eE][-+]?\\d+)?");
+
+    /** Converting an anchored collection once keeps nested aliases from expanding exponentially. */
+    private final IdentityHashMap<Node, Object> collections = new IdentityHashMap<>();
+
+    private YamlFile() {}
+
+    /** An unquoted boolean or number, with its spelling. */
+    record Literal(String text, Object value) {
+        /** Whether YAML 1.2 may read it as a string, like {@code no} or {@code 007}. */
+        boolean isAlsoString() {
+            return !JSON.matcher(text).matches();
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+
+    /** Returns the documents of a UTF-8 or UTF-16 file. */
+    static List<@Nullable Object> read(Path file) throws ConfigException {
+        LoadSettings syntax = LoadSettings.builder()
+                .setLabel(file.toString())
+                .setSchema(new JsonSchema() {
+                    @Override
+                    public ScalarResolver getScalarResolver() {
+                        return (text, unquoted) -> unquoted ? UNQUOTED : Tag.STR;
+                    }
+                })
+                .build();
+        try (InputStream in = Files.newInputStream(file)) {
+            if (Files.size(file) > MAX_BYTES) {
+                throw new ConfigException(file + ": configuration file exceeds " + MAX_BYTES + " bytes");
+            }
+            List<@Nullable Object> documents = new ArrayList<>();
+            for (Node document : new Compose(syntax).composeAllFromInputStream(in)) {
+                documents.add(new YamlFile().convert(document, 0));
+            }
+            return documents;
+        } catch (NoSuchFileException missing) {
+            throw new ConfigException("open %s: no such file or directory".formatted(file));
+        } catch (IOException unreadable) {
+            throw new ConfigException("open %s: %s".formatted(file, unreadable));
+        } catch (YamlEngineException | IllegalArgumentException invalid) {
+            throw new ConfigException("%s is not valid YAML: %s".formatted(file, invalid.getMessage()));
+        }
+    }
+
+    /** Parses a YAML 1.1 boolean in any letter case. */
+    static Optional<Boolean> asBoolean(String text) {
+        String word = text.toLowerCase(Locale.ROOT);
+        return TRUE.contains(word) || FALSE.contains(word) ? Optional.of(TRUE.contains(word)) : Optional.empty();
+    }
+
+    private @Nullable Object convert(Node node, int depth) {
+        if (node instanceof ScalarNode scalar) {
+            return scalar(scalar);
+        }
+        if (depth > MAX_DEPTH) {
+            throw new YamlEngineException("a value contains itself or is nested too deeply");
+        }
+        if (!collections.containsKey(node)) {
+            collections.put(
+                    node,
+                    node instanceof SequenceNode list
+                            ? list.getValue().stream()
+                                    .map(item -> convert(item, depth + 1))
+                                    .toList()
+                            : mapping((MappingNode) node, depth + 1));
+        }
+        return collections.get(node);
+    }
+
+    /** The last occurrence of a key wins, whether it is written out or merged. */
+    private Map<Object, @Nullable Object> mapping(MappingNode node, int depth) {
+        Map<Object, @Nullable Object> entries = new LinkedHashMap<>();
+        for (NodeTuple entry : node.getValue()) {
+            if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+                throw new YamlEngineException("a key is not a string"
+                        + entry.getKeyNode().getStartMark().map(String::valueOf).orElse(""));
+            }
+            Object value = convert(entry.getValueNode(), depth);
+            if (key.isPlain() && key.getValue().equals("<<")) {
+                merge(value instanceof List<?> sources ? sources : Collections.singletonList(value), entries);
+            } else {
+                entries.put(key.getValue(), value);
+            }
+        }
+        return entries;
+    }
+
+    /** Earlier sources take precedence. */
+    private static void merge(List<?> sources, Map<Object, @Nullable Object> entries) {
+        for (int i = sources.size() - 1; i >= 0; i--) {
+            if (!(sources.get(i) instanceof Map<?, ?> source)) {
+                throw new YamlEngineException("the merge key << needs a mapping or a list of mappings");
+            }
+            entries.putAll(source);
+        }
+    }
+
+    private static @Nullable Object scalar(ScalarNode node) {
+        String text = node.getValue();
+        if (node.getTag().equals(Tag.BINARY)) {
+            return new String(Base64.getMimeDecoder().decode(text), UTF_8);
+        }
+        if (!RESOLVED.contains(node.getTag())) {
+            return text;
+        }
+        if (NULLS.contains(text)) {
+            return null;
+        }
+        Optional<?> value = asBoolean(text).isPresent() ? asBoolean(text) : asNumber(text);
+        return value.isPresent() ? new Literal(text, value.get()) : text;
+    }
+
+    private static Optional<BigDecimal> asNumber(String text) {
+        String digits = text.startsWith("_") ? text : text.replace("_", "");
+        return FlagKind.numberIn(digits)
+                .map(BigDecimal::new)
+                .or(() -> Optional.of(digits).filter(DECIMAL.asMatchPredicate()).map(BigDecimal::new));
+    }
+}

@@ -9,11 +9,15 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * The base of the log encoders: timestamp format and exception placement.
  */
 abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits JsonLineEncoder, ConsoleLineEncoder {
+    /** Every line has these keys, so a field with one of these names gets a prefix. */
+    private static final Set<String> RESERVED = Set.of("level", "ts", "caller", "msg");
+
     private static final DateTimeFormatter TIMESTAMP = DateTimeFormatter.ofPattern(
                     "yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT)
             .withZone(ZoneId.systemDefault());
@@ -41,7 +45,10 @@ abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits Jso
     static void appendFields(StringBuilder line, ILoggingEvent event, LogLine parts) {
         boolean errorTold = false;
         for (LogLine.Field field : parts.fields()) {
-            Json.field(line.append(','), field.name(), field.value());
+            Json.field(
+                    line.append(','),
+                    RESERVED.contains(field.name()) ? "field-" + field.name() : field.name(),
+                    field.value());
             errorTold |= field.name().equals("error");
         }
         IThrowableProxy thrown = event.getThrowableProxy();
@@ -49,7 +56,7 @@ abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits Jso
             Json.field(
                     line.append(','),
                     errorTold ? "cause" : "error",
-                    thrown.getClassName() + ": " + thrown.getMessage());
+                    thrown.getClassName() + (thrown.getMessage() == null ? "" : ": " + thrown.getMessage()));
             Json.field(line.append(','), "stacktrace", ThrowableProxyUtil.asString(thrown));
         }
     }

@@ -67,6 +67,9 @@ public final class LogSetup {
         Level level = levelOf(config.level());
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.setLevel(level);
+        if (level.isGreaterOrEqual(Level.INFO)) {
+            context.addTurboFilter(new RaftRetryFilter());
+        }
         LIBRARIES.forEach(
                 (name, least) -> context.getLogger(name).setLevel(level.isGreaterOrEqual(least) ? level : least));
         for (OutputStreamAppender<ILoggingEvent> appender : appenders) {

@@ -25,4 +25,9 @@ public interface ClusterView {
     default boolean remembersServing(long reporter) {
         return true;
     }
+
+    /** Returns a member's name for the log, or an empty string if it is unknown. */
+    default String nameOf(long member) {
+        return "";
+    }
 }

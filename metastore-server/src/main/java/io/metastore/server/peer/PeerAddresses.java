@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * The peer URLs of members: those in the member list or, for a member that is not in it yet, those that it has sent
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class PeerAddresses {
     private final Map<Long, List<URI>> heard = new ConcurrentHashMap<>();
+    private final Map<Long, List<URI>> announced = new ConcurrentHashMap<>();
     private volatile Map<Long, List<URI>> listed = Map.of();
 
     /** Sets URLs from the committed member list. */
@@ -27,14 +29,30 @@ final class PeerAddresses {
         heard.put(member, List.copyOf(urls));
     }
 
+    /** Sets the URLs from a peer's latest accepted handshake. They reach a peer that moved without a member update. */
+    void announced(long member, List<URI> urls) {
+        announced.put(member, List.copyOf(urls));
+    }
+
     void forget(long member) {
+        announced.remove(member);
         heard.remove(member);
     }
 
-    /** Empty if unknown. */
+    /** Returns the URLs to try in order, committed ones first. An announced URL cannot downgrade TLS to plaintext. */
     List<URI> of(long member) {
         List<URI> committed = listed.get(member);
-        return committed != null ? committed : heard.getOrDefault(member, List.of());
+        if (committed == null) {
+            return heard.getOrDefault(member, List.of());
+        }
+        boolean needsTls = committed.stream().allMatch(PeerAddresses::isTls);
+        Stream<URI> fallbacks =
+                announced.getOrDefault(member, List.of()).stream().filter(url -> !needsTls || isTls(url));
+        return Stream.concat(committed.stream(), fallbacks).distinct().toList();
+    }
+
+    private static boolean isTls(URI url) {
+        return "https".equals(url.getScheme());
     }
 
     Set<Long> listed() {

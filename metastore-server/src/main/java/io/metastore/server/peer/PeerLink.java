@@ -23,8 +23,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The outbound link to one peer: two streams, both reopened when either breaks. Log entries have their own stream and
@@ -38,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * stops forwarding after sixteen failed connections (etcd: pkg/proxy/server.go, errc).
  */
 final class PeerLink implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
+    private static final String CLOSED_LOCALLY = "closed";
 
     private static final long FIRST_PAUSE_NANOS = 50_000_000L;
     private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
@@ -61,6 +59,8 @@ final class PeerLink implements AutoCloseable {
         PeerHeaders headersTo(long member);
 
         ManagedChannel channelTo(URI url);
+
+        String nameOf(long member);
 
         /** A peer reported that this member was removed. */
         void removed();
@@ -94,7 +94,7 @@ final class PeerLink implements AutoCloseable {
     private long sinceNanos = System.nanoTime();
 
     @GuardedBy("lock")
-    private String lastRefusal = "";
+    private final PeerStateLog log;
 
     private volatile boolean up;
     private volatile long answeredNanos;
@@ -105,6 +105,7 @@ final class PeerLink implements AutoCloseable {
         this.owner = owner;
         this.maxPendingBytes = maxPendingBytes;
         this.traffic = traffic;
+        this.log = new PeerStateLog(member, () -> owner.nameOf(member));
     }
 
     boolean isUp() {
@@ -200,8 +201,11 @@ final class PeerLink implements AutoCloseable {
             if (state == State.CONNECTING && nowNanos - sinceNanos > CONNECT_NANOS) {
                 endLocked("connect timed out");
             }
+            if (state != State.DOWN || nowNanos - tryAtNanos < 0) {
+                return;
+            }
             List<URI> urls = addresses.get();
-            if (state != State.DOWN || nowNanos - tryAtNanos < 0 || urls.isEmpty()) {
+            if (urls.isEmpty()) {
                 return;
             }
             URI url = urls.get(attempts++ % urls.size());
@@ -237,8 +241,14 @@ final class PeerLink implements AutoCloseable {
 
     @GuardedBy("lock")
     private void endLocked(String why) {
+        if (!why.equals(CLOSED_LOCALLY)) {
+            if (up) {
+                log.disconnected(streams.get(0).url, why);
+            } else if (!streams.isEmpty()) {
+                log.connectFailed(streams.get(0).url, why);
+            }
+        }
         if (up) {
-            LOG.info("peer became inactive member={} reason={}", Long.toHexString(member), why);
             traffic.disconnected();
         } else if (state == State.CONNECTING) {
             traffic.notSent(1); // callers check for a connection before sending
@@ -266,11 +276,11 @@ final class PeerLink implements AutoCloseable {
     @Override
     public void close() {
         synchronized (lock) {
-            endLocked("closed");
+            endLocked(CLOSED_LOCALLY);
             state = State.CLOSED;
             lock.notifyAll();
         }
-        failPending("closed");
+        failPending(CLOSED_LOCALLY);
     }
 
     /** One of the streams, with its connection. */
@@ -320,12 +330,11 @@ final class PeerLink implements AutoCloseable {
                 state = State.UP;
                 answeredNanos = sinceNanos;
                 attempts = 0;
-                lastRefusal = "";
+                log.connected(url);
                 up = true;
                 traffic.connected();
                 lock.notifyAll();
             }
-            LOG.info("peer became active member={} url={}", Long.toHexString(member), url);
         }
 
         @Override
@@ -345,18 +354,7 @@ final class PeerLink implements AutoCloseable {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            String why = status.getCode() + " " + status.getDescription();
-            boolean news;
-            synchronized (lock) {
-                news = streams.contains(this) && !why.equals(lastRefusal);
-                if (news) { // the other stream is only cancelled
-                    lastRefusal = why;
-                }
-            }
-            if (news) {
-                LOG.info("peer not reached member={} url={} reason={}", Long.toHexString(member), url, why);
-            }
-            end(this, why);
+            end(this, PeerStateLog.causeOf(status));
             if (status.getCode() == Status.Code.PERMISSION_DENIED
                     && PeerListener.REMOVED.equals(status.getDescription())) {
                 owner.removed();

@@ -29,6 +29,7 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -51,6 +52,9 @@ final class PeerListener implements AutoCloseable {
     /** The error sent to removed members (etcd: rafthttp, errMemberRemoved). */
     static final String REMOVED = "the member has been permanently removed from the cluster";
 
+    static final String CLUSTER_MISMATCH = "cluster ID mismatch";
+
+    private static final int MAX_REFUSED_CALLERS = 64;
     private static final int MAX_METADATA_BYTES = 16 << 10;
     private static final int MAX_STREAMS_PER_CONNECTION = 16;
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
@@ -84,6 +88,7 @@ final class PeerListener implements AutoCloseable {
     /** Removed members that are rejected. */
     private final Set<Long> refused = ConcurrentHashMap.newKeySet();
 
+    private final Map<Long, String> lastRefusals = new ConcurrentHashMap<>();
     private final AtomicLong connections = new AtomicLong();
     private final List<Server> servers = new ArrayList<>();
 
@@ -175,12 +180,13 @@ final class PeerListener implements AutoCloseable {
         PeerHeaders headers = PeerHeaders.read(metadata);
         Status refusal = refusalOf(headers);
         if (headers == null || refusal != null) {
-            LOG.warn("peer refused caller={} reason={}", headers, refusal);
+            logRefusal(headers, refusal == null ? Status.INTERNAL : refusal);
             call.close(refusal == null ? Status.INTERNAL : refusal, new Metadata());
             return new ServerCall.Listener<>() {};
         }
         Caller caller = new Caller(
                 headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
+        lastRefusals.remove(headers.from());
         target.connected(headers);
         Inbound stream = new Inbound(caller, call, target.trafficWith(caller.member()));
         streams.add(stream);
@@ -190,13 +196,45 @@ final class PeerListener implements AutoCloseable {
         return stream;
     }
 
+    /**
+     * Logs a caller's refusal once, although it retries. Bitnami's start script replaces a member whose log has etcd's
+     * text for a removal or an ID mismatch, so these texts must not appear when only the caller is at fault.
+     */
+    private void logRefusal(@Nullable PeerHeaders headers, Status refusal) {
+        String reason =
+                REMOVED.equals(refusal.getDescription()) ? "the caller was removed" : PeerStateLog.causeOf(refusal);
+        long from = headers == null ? 0 : headers.from();
+        if (lastRefusals.size() >= MAX_REFUSED_CALLERS) {
+            lastRefusals.clear();
+        }
+        if (!reason.equals(lastRefusals.put(from, reason))) {
+            LOG.warn(
+                    "{} member={} name={} urls={} reason={}",
+                    headers != null && isForSuccessor(headers)
+                            ? "ignored streaming request; ID mismatch"
+                            : "peer refused",
+                    Long.toHexString(from),
+                    cluster.nameOf(from),
+                    headers == null ? List.of() : headers.fromUrls(),
+                    reason);
+        }
+    }
+
+    /** Whether the cluster expects a new member at this address. A stale address names a member that has served. */
+    private boolean isForSuccessor(PeerHeaders headers) {
+        return headers.clusterId() == clusterId
+                && headers.to() != self
+                && !headers.toHasServed()
+                && !cluster.wasRemoved(headers.to());
+    }
+
     private @Nullable Status refusalOf(@Nullable PeerHeaders headers) {
         if (headers == null) {
             return Status.INVALID_ARGUMENT.withDescription("missing or malformed peer headers");
         }
         if (headers.clusterId() != clusterId) {
             return Status.FAILED_PRECONDITION.withDescription(String.format(
-                    Locale.ROOT, "cluster ID mismatch: this is %x, not %x", clusterId, headers.clusterId()));
+                    Locale.ROOT, "%s: this is %x, not %x", CLUSTER_MISMATCH, clusterId, headers.clusterId()));
         }
         if (headers.to() != self) {
             return Status.FAILED_PRECONDITION.withDescription(
@@ -240,7 +278,7 @@ final class PeerListener implements AutoCloseable {
 
     @Override
     public void close() {
-        streams.forEach(stream -> stream.end(Status.UNAVAILABLE.withDescription("the member stops")));
+        streams.forEach(stream -> stream.end(Status.UNAVAILABLE.withDescription("the member is shutting down")));
         servers.forEach(Server::shutdownNow);
         try {
             for (Server server : servers) {

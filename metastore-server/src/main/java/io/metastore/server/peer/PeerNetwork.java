@@ -336,6 +336,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
         @Override
         public void connected(PeerHeaders caller) {
+            addresses.announced(caller.from(), caller.fromUrls());
             suggest(caller.from(), caller.fromUrls());
         }
 
@@ -379,6 +380,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
                     .keepAliveTime(10, TimeUnit.SECONDS)
                     .keepAliveTimeout(5, TimeUnit.SECONDS)
                     .build();
+        }
+
+        @Override
+        public String nameOf(long member) {
+            return cluster.nameOf(member);
         }
 
         @Override

@@ -13,6 +13,9 @@ import io.metastore.api.peer.PeerAnswer;
 import io.metastore.api.peer.PeerCall;
 import io.metastore.api.peer.PeerGrpc;
 import io.metastore.server.config.Listener;
+import io.metastore.server.config.LogConfig;
+import io.metastore.server.logging.LogSetup;
+import io.metastore.server.logging.TestLogging;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.replication.ProposalService;
@@ -21,6 +24,8 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +41,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Members on loopback, without raft. */
 @Timeout(60)
@@ -160,7 +166,8 @@ class PeerNetworkTest {
     void aMemberKnowsWhoCannotCallIt() throws Exception {
         URI first = member(1, 11);
         URI second = member(1, 12);
-        networks.get(0).setMembers(Map.of(12L, List.of(URI.create("http://127.0.0.1:" + FreePorts.next()))));
+        // The plaintext URL that the second member announces is no fallback for a TLS URL.
+        networks.get(0).setMembers(Map.of(12L, List.of(URI.create("https://127.0.0.1:" + FreePorts.next()))));
         networks.get(1).suggest(11, List.of(first));
         Eventually.await(
                 BOUND, () -> "a connection one way", () -> networks.get(1).isOneWay(11));
@@ -426,5 +433,40 @@ class PeerNetworkTest {
     void whoIsNotThereIsNotWaitedFor() {
         assertThat(PeerDiscovery.askAny(DIALER, List.of(URI.create("http://127.0.0.1:" + FreePorts.next()))))
                 .isEqualTo(Optional.empty());
+    }
+
+    @Test
+    void refusalsAreLoggedWithTheTextsThatBitnamiMatches(@TempDir Path directory) throws Exception {
+        Path log = directory.resolve("log");
+        LogSetup.apply(new LogConfig("info", LogConfig.Format.JSON, List.of(log.toString()), Optional.empty()));
+        try {
+            List<URI> first = List.of(member(1, 11));
+            member(2, 12);
+            member(1, 13);
+            member(1, 14);
+            member(1, 15);
+            served.add(98L);
+            networks.get(0).forget(14);
+            networks.get(1).suggest(11, first);
+            networks.get(2).suggest(98, first);
+            networks.get(3).suggest(11, first);
+            for (String text :
+                    List.of("\"error\":\"cluster ID mismatch\"", "member ID mismatch", PeerListener.REMOVED)) {
+                Eventually.await(BOUND, () -> text, () -> Files.readString(log).contains(text));
+            }
+            assertThat(Files.readAllLines(log))
+                    .filteredOn(line -> line.contains("peer/PeerListener"))
+                    .hasSize(3)
+                    .allSatisfy(line -> assertThat(line)
+                            .containsOnlyOnce("\"caller\"")
+                            .doesNotContain(PeerListener.REMOVED, "ignored streaming request", "\"error\""));
+
+            networks.get(4).suggest(99, first);
+
+            Eventually.await(BOUND, () -> "the mismatch", () -> Files.readString(log)
+                    .contains("ignored streaming request; ID mismatch"));
+        } finally {
+            TestLogging.restore();
+        }
     }
 }

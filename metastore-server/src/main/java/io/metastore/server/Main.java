@@ -2,7 +2,9 @@ package io.metastore.server;
 
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.cli.Commands;
+import io.metastore.server.cli.StopSignals;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
 import io.metastore.server.logging.Fatal;
 import io.metastore.server.systemd.ServiceManager;
@@ -16,8 +18,6 @@ public final class Main {
     private static final int EXIT_FATAL = 3;
 
     private static final long STOP_SECONDS = 10;
-    /** As PID 1 of a container the server exits with 0 on SIGTERM, like etcd. Any other code is reported as a failure. */
-    private static final long FIRST_PROCESS = 1;
 
     private Main() {}
 
@@ -32,6 +32,10 @@ public final class Main {
     }
 
     private static void serve(ServerConfig config, ServiceManager manager, Logger log) throws StartException {
+        StopSignals.install();
+        log.info("starting MetaStore metastore-version={} etcd-version={}", Version.release(), Version.ETCD);
+        // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.
+        System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
         // A process needs no orderly shutdown after a fatal error: exiting is faster and cannot hang on a disk.
         FatalHandler halt = (what, cause) -> {
             log.error(Fatal.MARKER, "fatal, this member stops: {}", what, cause);
@@ -45,9 +49,6 @@ public final class Main {
                             haltAfter(STOP_SECONDS);
                             manager.stopping();
                             server.close();
-                            if (ProcessHandle.current().pid() == FIRST_PROCESS) {
-                                Runtime.getRuntime().halt(0);
-                            }
                         },
                         "stop"));
         for (String endpoint : server.clientEndpoints()) {

@@ -74,7 +74,7 @@ class RollingRestartIT {
             try {
                 for (ProcessMember member : cluster.members()) {
                     awaitAnswers(200);
-                    assertThat(member.stop()).isEqualTo(143);
+                    assertThat(member.stop()).isIn(release == null ? List.of(0) : List.of(0, 143));
                     awaitAnswers(200);
                     long started = System.nanoTime();
                     member.runBy(program).start();

@@ -34,12 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
-    /**
-     * A second's calls at 200,000 a second if no two in a row are of one client, should the disk take none for so long. Memory is taken only as
-     * they come.
-     */
-    private static final long MAX_HELD_BYTES =
-            Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 8);
+
     /**
      * Waking the writer would cost a request more than it takes to note it. And each time it runs it takes a processor, and much of
      * its cache, from who serves requests, so it runs seldom; sooner only when half of the room for notes is taken.
@@ -61,7 +56,7 @@ public final class AuditLog implements AutoCloseable {
     /** Of each event loop; other threads have none. */
     private final FastThreadLocal<EndedCalls> turns = new FastThreadLocal<>();
 
-    private final AuditPages pages = new AuditPages(MAX_HELD_BYTES, this::wakeWriter);
+    private final AuditPages pages;
     private final LongAdder lost = new LongAdder();
     private final LongAdder written = new LongAdder();
     private final Thread thread;
@@ -88,9 +83,15 @@ public final class AuditLog implements AutoCloseable {
         OutputStream open() throws IOException;
     }
 
-    AuditLog(Target target, InstantSource clock, ThreadFactory threads, Supplier<@Nullable Executor> endOfTurn) {
+    AuditLog(
+            Target target,
+            InstantSource clock,
+            ThreadFactory threads,
+            Supplier<@Nullable Executor> endOfTurn,
+            long bufferBytes) {
         this.endOfTurn = endOfTurn;
         this.target = target;
+        this.pages = new AuditPages(bufferBytes, this::wakeWriter);
         this.clock = clock;
         this.thread = threads.newThread(this::run);
         readClock();
@@ -100,13 +101,15 @@ public final class AuditLog implements AutoCloseable {
      * Starts the writer.
      * @param endOfTurn supplies an executor that runs tasks at the end of the current event loop
      * iteration, or null outside an event loop
+     * @param bufferBytes memory limit for records that wait for the writer
      * @throws IOException if the file cannot be written or rotated
      */
-    public static AuditLog start(AuditConfig config, ThreadFactory threads, Supplier<@Nullable Executor> endOfTurn)
+    public static AuditLog start(
+            AuditConfig config, ThreadFactory threads, Supplier<@Nullable Executor> endOfTurn, long bufferBytes)
             throws IOException {
         Path file = config.file().toAbsolutePath();
         Target target = () -> RotatingFile.open(file, config.rotation());
-        AuditLog log = new AuditLog(target, InstantSource.system(), threads, endOfTurn);
+        AuditLog log = new AuditLog(target, InstantSource.system(), threads, endOfTurn, bufferBytes);
         log.out = new AuditLines(openFirst(file, target));
         log.toPipe = !Files.isRegularFile(file);
         log.mayHaveHalfALine = !log.toPipe && endsWithinALine(file);

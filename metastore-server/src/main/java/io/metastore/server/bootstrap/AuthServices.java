@@ -9,6 +9,7 @@ import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.interceptor.Auditor;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.MemberMetrics;
 import io.metastore.server.replication.LoopContext;
@@ -37,8 +38,11 @@ record AuthServices(
                 state.auth(), tokens, config.front().tls().clientCertAuth() ? Access::commonName : connection -> null);
         AuditLog audit = null;
         if (config.audit().isPresent()) {
-            audit = closer.register(
-                    AuditLog.start(config.audit().get(), threads.factory("audit"), LoopContext::endOfTurn));
+            audit = closer.register(AuditLog.start(
+                    config.audit().get(),
+                    threads.factory("audit"),
+                    LoopContext::endOfTurn,
+                    MemoryBudget.of(config).auditBytes()));
             MemberMetrics.audit(metrics, audit);
             threads.repeat(AUDIT_REPORT, audit::report);
         }

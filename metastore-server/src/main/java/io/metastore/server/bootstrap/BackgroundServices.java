@@ -31,17 +31,20 @@ import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** A member's background services: membership changes, leadership transfer, lease expiry and the space alarm. */
 record BackgroundServices(
         Membership membership, LeadershipTransfer handover, LeaseKeeper keeper, LeaderLeases leases, SpaceAlarm space) {
     private static final Duration MEMBERSHIP_INTERVAL = Duration.ofMillis(100);
+    /** Short, because replicated writes fill the heap of an in-memory engine quickly. */
+    private static final Duration SPACE_ALARM_INTERVAL = Duration.ofMillis(100);
 
     static BackgroundServices start(
             ServerConfig config,
             Replica replica,
             ExpiryQueue expiry,
-            SpaceGuard disk,
+            BooleanSupplier storageFull,
             MemberThreads threads,
             Metrics metrics,
             Closer closer) {
@@ -69,7 +72,7 @@ record BackgroundServices(
                 new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
                 keeper,
                 leases,
-                new SpaceAlarm(state, replica.quota(), replicator::submit, disk::isFull, replica.memberId()));
+                new SpaceAlarm(state, replica.quota(), replicator::submit, storageFull, replica.memberId()));
     }
 
     private static Membership startMembership(ServerConfig config, MemberThreads threads, Replica replica) {
@@ -112,10 +115,8 @@ record BackgroundServices(
                 () -> handover.beginHandOver().isPresent());
         threads.repeat(InboundPartitionDetector.INTERVAL, uncalled::tick);
         disk.check();
-        threads.repeat(Duration.ofSeconds(1), () -> {
-            disk.check();
-            space.follow();
-        });
+        threads.repeat(Duration.ofSeconds(1), disk::check);
+        threads.repeat(SPACE_ALARM_INTERVAL, space::follow);
         AutoCompactor compactor = new AutoCompactor(
                 config.autoCompaction(),
                 () -> state.store().currentRevision(),

@@ -18,6 +18,7 @@ import io.metastore.server.grpc.watch.WatchService;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.http.Health;
 import io.metastore.server.http.HttpEndpoint;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Scrapes;
 import io.metastore.server.metrics.binder.MemberMetrics;
@@ -29,7 +30,6 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.lease.ExpiryQueue;
-import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.PrefixReader;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.WatchHub;
@@ -142,7 +142,7 @@ final class ClientServerFactory {
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .build();
         closer.register(loopback::shutdownNow);
-        long answerBytes = MvccConfig.answerBytes(Runtime.getRuntime().maxMemory());
+        MemoryBudget memory = MemoryBudget.of(config);
         List<ServerServiceDefinition> services = Services.of(
                 new Services.Parts(
                         config,
@@ -162,7 +162,7 @@ final class ClientServerFactory {
                         duties.handover(),
                         learner,
                         leader,
-                        answerBytes,
+                        memory,
                         new Services.Observers(
                                 new CallMetrics(
                                         instrumentation.metrics(),
@@ -176,7 +176,10 @@ final class ClientServerFactory {
         bindMetrics(hub, health);
         Scrapes scrapes = new Scrapes(instrumentation.metrics(), readers);
         Gateway gateway = new Gateway(
-                loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), answerBytes);
+                loopback,
+                Services.maxMessageBytes(config),
+                Services.transportLimitBytes(config),
+                memory.responseBytes());
         StatsEndpoint stats = new StatsEndpoint(
                 callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
         GrpcServer.Front front = new GrpcServer.Front(
@@ -191,7 +194,8 @@ final class ClientServerFactory {
                 inProcessName,
                 config.eventLoops(),
                 Services.transportLimitBytes(config),
-                answerBytes,
+                memory.requestBytes(),
+                memory.callBytes(),
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());

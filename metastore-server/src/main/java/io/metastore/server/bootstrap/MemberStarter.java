@@ -20,6 +20,8 @@ import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.data.StartException;
+import io.metastore.server.memory.HeapSpaceGuard;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.HostMeters;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.metrics.binder.MemberMetrics;
@@ -43,7 +45,6 @@ import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
-import io.metastore.storage.watch.WatchConfig;
 import io.metastore.storage.watch.WatchHub;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -72,6 +73,7 @@ final class MemberStarter {
     private static final int NAME_LOOKUP_QUEUE = 64;
 
     private final ServerConfig config;
+    private final MemoryBudget memory;
     private final FatalHandler fatal;
     private final HostHooks host;
     private final CompletableFuture<Void> closing;
@@ -94,6 +96,7 @@ final class MemberStarter {
      */
     MemberStarter(ServerConfig config, HostHooks host, Closer closer) {
         this.config = config;
+        this.memory = MemoryBudget.of(config);
         this.fatal = (what, cause) -> {
             KvEngine opened = toAbandon.get();
             if (opened != null) {
@@ -155,8 +158,15 @@ final class MemberStarter {
 
         // Raft elects a leader and replays the log while the services are built.
         SpaceGuard disk = SpaceGuard.of(config.dataDir(), data.log());
+        HeapSpaceGuard heap = new HeapSpaceGuard(storage.engine(), memory);
         BackgroundServices duties = BackgroundServices.start(
-                config, replica, storage.expiry(), disk, threads, instrumentation.metrics(), closer);
+                config,
+                replica,
+                storage.expiry(),
+                () -> disk.isFull() || heap.isFull(),
+                threads,
+                instrumentation.metrics(),
+                closer);
         ClientServerFactory.Prepared front = new ClientServerFactory(
                         config, replica, callers, duties, threads, instrumentation, closer)
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry());
@@ -182,7 +192,7 @@ final class MemberStarter {
     private Storage openStorage(DataDirectory data) throws IOException {
         KvEngine engine = closer.register(openEngine(data));
         toAbandon.set(engine);
-        MvccConfig storeConfig = MvccConfig.forHeap(Runtime.getRuntime().maxMemory());
+        MvccConfig storeConfig = memory.store();
         StateMachine state = closer.register(StateMachine.open(engine, storeConfig));
         LOG.debug("state opened revision={} appliedIndex={}", state.store().currentRevision(), state.appliedIndex());
         state.store().compactor().start();
@@ -329,19 +339,14 @@ final class MemberStarter {
         if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
             return new MemoryEngine();
         }
-        long nativeBytes = config.storageCacheBytes() > 0
-                ? config.storageCacheBytes()
-                : Long.getLong("metastore.native.bytes", EngineConfig.DEFAULT.nativeBytes());
-        return RocksEngine.open(data.state(), EngineConfig.ofNativeBytes(nativeBytes));
+
+        return RocksEngine.open(data.state(), EngineConfig.ofNativeBytes(memory.engineBytes()));
     }
 
     private WatchHub startWatchHub(StateMachine state) {
-        // The target heap size. The launcher sets a higher maximum for single large requests.
-        long heapBytes =
-                Long.getLong(FullGcTrigger.STEADY_BYTES, Runtime.getRuntime().maxMemory());
         WatchHub hub = closer.register(WatchHub.start(
                 state.store(),
-                WatchConfig.forHeap(heapBytes),
+                memory.watches(),
                 threads.factory("catch-up"),
                 cause -> fatal.fatal("watch hub", cause)));
         state.addListener(hub);

@@ -447,12 +447,18 @@ public enum Flag {
             "storage-engine",
             "rocksdb",
             "'rocksdb', or 'memory' to keep the state on the heap. The Raft log is on disk in both cases."),
+    MEMORY_BUDGET(
+            METASTORE,
+            UINT,
+            "memory-budget",
+            "0",
+            "Memory limit of this member in bytes; 0 uses the container limit or RAM, or the heap size if embedded."),
     STORAGE_CACHE_BYTES(
             METASTORE,
             UINT,
             "storage-cache-bytes",
             "0",
-            "Native memory for RocksDB caches and write buffers; 0 derives it from available memory."),
+            "Native memory for RocksDB caches and write buffers; 0 derives it from the memory budget."),
     CLIENT_CERT_ALLOWED_CN(
             METASTORE,
             LIST,

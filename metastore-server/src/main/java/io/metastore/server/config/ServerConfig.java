@@ -53,7 +53,8 @@ public record ServerConfig(
         HttpAccess http,
         FrontDoor front,
         PeerDoor peers,
-        Monitoring monitoring) {
+        Monitoring monitoring,
+        long memoryBudgetBytes) {
 
     /** The storage engine for the replicated state. */
     public enum StorageEngine {
@@ -70,6 +71,96 @@ public record ServerConfig(
     private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(50);
     /** Default number of entries between snapshots, which are cheap but not free. */
     private static final long DEFAULT_SNAPSHOT_ENTRIES = 100_000;
+
+    private static final long MIN_MEMORY_BUDGET_BYTES = 32L << 20;
+
+    /** Creates a configuration with the default memory budget. */
+    public ServerConfig(
+            String name,
+            Path dataDir,
+            Optional<Path> walDir,
+            List<URI> advertiseClientUrls,
+            List<URI> advertisePeerUrls,
+            InitialCluster initialCluster,
+            DiscoverySrv discovery,
+            boolean joinExisting,
+            boolean forceNewCluster,
+            boolean strictReconfigCheck,
+            int maxLearners,
+            boolean promoteWhenReady,
+            long snapshotTransferBytes,
+            Duration heartbeatInterval,
+            Duration electionTimeout,
+            long snapshotEntries,
+            long quotaBytes,
+            int maxRequestBytes,
+            int maxTxnOps,
+            long maxConcurrentStreams,
+            ClientBounds bounds,
+            AutoCompaction autoCompaction,
+            Duration watchProgressInterval,
+            KeepAlive keepAlive,
+            boolean reusePort,
+            boolean leaseCheckpoints,
+            CorruptionChecks corruptionChecks,
+            LogConfig log,
+            SlowThresholds slow,
+            boolean fsync,
+            StorageEngine storageEngine,
+            long storageCacheBytes,
+            int eventLoops,
+            boolean reflection,
+            Optional<AuditConfig> audit,
+            int trafficSampling,
+            AuthConfig auth,
+            HttpAccess http,
+            FrontDoor front,
+            PeerDoor peers,
+            Monitoring monitoring) {
+        this(
+                name,
+                dataDir,
+                walDir,
+                advertiseClientUrls,
+                advertisePeerUrls,
+                initialCluster,
+                discovery,
+                joinExisting,
+                forceNewCluster,
+                strictReconfigCheck,
+                maxLearners,
+                promoteWhenReady,
+                snapshotTransferBytes,
+                heartbeatInterval,
+                electionTimeout,
+                snapshotEntries,
+                quotaBytes,
+                maxRequestBytes,
+                maxTxnOps,
+                maxConcurrentStreams,
+                bounds,
+                autoCompaction,
+                watchProgressInterval,
+                keepAlive,
+                reusePort,
+                leaseCheckpoints,
+                corruptionChecks,
+                log,
+                slow,
+                fsync,
+                storageEngine,
+                storageCacheBytes,
+                eventLoops,
+                reflection,
+                audit,
+                trafficSampling,
+                auth,
+                http,
+                front,
+                peers,
+                monitoring,
+                0);
+    }
 
     /**
      * Validates the options.
@@ -183,7 +274,8 @@ public record ServerConfig(
                         typed.bool(Flag.ENABLE_GRPC_GATEWAY)),
                 FrontDoor.from(typed, listenClient, directory, certYears),
                 PeerDoor.from(typed, listenPeer, directory, certYears),
-                Monitoring.from(options));
+                Monitoring.from(options),
+                memoryBudget(typed));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
@@ -193,6 +285,16 @@ public record ServerConfig(
     /** Returns the server-side request timeout (etcd: config.ReqTimeout). */
     public Duration requestTimeout() {
         return REQUEST_TIMEOUT_BASE.plus(electionTimeout.multipliedBy(2));
+    }
+
+    private static long memoryBudget(TypedOptions typed) {
+        long bytes = typed.between(Flag.MEMORY_BUDGET, 0, Long.MAX_VALUE);
+        if (bytes > 0 && bytes < MIN_MEMORY_BUDGET_BYTES) {
+            typed.problems()
+                    .add("--memory-budget: " + typed.options().get(Flag.MEMORY_BUDGET)
+                            + " bytes is below the minimum of " + MIN_MEMORY_BUDGET_BYTES);
+        }
+        return bytes;
     }
 
     private static void checkTimeouts(Duration heartbeat, Duration election, List<String> problems) {

@@ -26,25 +26,25 @@ public final class SpaceAlarm {
     private final StateMachine state;
     private final Quota quota;
     private final Function<Command, CompletableFuture<Outcome>> submit;
-    private final BooleanSupplier diskFull;
+    private final BooleanSupplier storageFull;
     private final long memberId;
     private final AtomicReference<@Nullable CompletableFuture<?>> raising = new AtomicReference<>();
     /** Set from when it is logged until the alarm is agreed on: without a leader it is tried for each refused request. */
     private final AtomicBoolean told = new AtomicBoolean();
 
     /**
-     * @param diskFull whether a disk of this member has too little space for writes that grow the
+     * @param storageFull whether a disk, or the in-memory engine, has too little space for writes that grow the
      * data
      */
     public SpaceAlarm(
             StateMachine state,
             Quota quota,
             Function<Command, CompletableFuture<Outcome>> submit,
-            BooleanSupplier diskFull,
+            BooleanSupplier storageFull,
             long memberId) {
         this.state = state;
         this.submit = submit;
-        this.diskFull = diskFull;
+        this.storageFull = storageFull;
         this.memberId = memberId;
         this.quota = quota;
     }
@@ -53,7 +53,7 @@ public final class SpaceAlarm {
      * Whether the command fits within the quota, by etcd's cost estimate.
      */
     public boolean fits(Command command) {
-        return quota.hasSpaceFor(command) && (!diskFull.getAsBoolean() || command.spaceCost() == 0);
+        return quota.hasSpaceFor(command) && (!storageFull.getAsBoolean() || command.spaceCost() == 0);
     }
 
     /**
@@ -73,7 +73,7 @@ public final class SpaceAlarm {
      * may be disarmed too early.
      */
     public void follow() {
-        if (diskFull.getAsBoolean()) {
+        if (storageFull.getAsBoolean()) {
             raise();
         }
     }
@@ -99,10 +99,10 @@ public final class SpaceAlarm {
         }
         if (!told.getAndSet(true)) {
             LOG.warn(
-                    "raising alarm NOSPACE dbSize={} quota={} diskFull={}",
+                    "raising alarm NOSPACE dbSize={} quota={} storageFull={}",
                     state.dbSize(),
                     quota.bytes(),
-                    diskFull.getAsBoolean());
+                    storageFull.getAsBoolean());
         }
         AlarmRequest alarm = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)

@@ -95,6 +95,7 @@ public final class GrpcServer implements AutoCloseable {
      * wait
      * @param maxConnectionsPerAddress limit per client address; further connections are closed
      * @param requestBytes memory limit for the requests of in-flight calls, across all connections
+     * @param callBytes memory limit for the state of open calls
      */
     public record Settings(
             String threadPrefix,
@@ -105,6 +106,7 @@ public final class GrpcServer implements AutoCloseable {
             int eventLoops,
             int maxInboundMessageBytes,
             long requestBytes,
+            long callBytes,
             long maxConcurrentStreams,
             KeepAlive keepAlive,
             boolean reusePort) {
@@ -122,6 +124,7 @@ public final class GrpcServer implements AutoCloseable {
                     1,
                     maxInboundMessageBytes,
                     requestBytes,
+                    callBytes,
                     maxConcurrentStreams,
                     keepAlive,
                     reusePort);
@@ -166,7 +169,7 @@ public final class GrpcServer implements AutoCloseable {
                 new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
                 new RequestBudget(Math.max(4L * settings.maxInboundMessageBytes(), settings.requestBytes())),
-                new AddressBudget(Runtime.getRuntime().maxMemory() / 2));
+                new AddressBudget(settings.callBytes()));
         GrpcServer server;
         try {
             List<SocketAddress> bound = new ArrayList<>();

@@ -41,11 +41,13 @@ import io.metastore.server.grpc.lease.LeaseService;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.LeaseAuthority;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.lease.ExpiryQueue;
+import io.metastore.storage.state.DeletionBound;
 import io.metastore.storage.state.LeaseBound;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
@@ -89,8 +91,6 @@ public final class Services {
      * @param self channel to this member, for services built on other services
      * @param learner whether this member is a learner
      * @param leader closes require-leader streams when there is no leader
-     * @param answerBytes memory limit for large KV responses that clients have not read yet;
-     * smaller responses have a separate, equal limit
      */
     public record Parts(
             ServerConfig config,
@@ -110,7 +110,7 @@ public final class Services {
             LeadershipTransfer handover,
             BooleanSupplier learner,
             LeaderMonitor leader,
-            long answerBytes,
+            MemoryBudget memory,
             Observers observers) {}
 
     /**
@@ -163,7 +163,7 @@ public final class Services {
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
         Executor readers = parts.pools().readers();
-        ResponseBudget budget = new ResponseBudget(parts.answerBytes());
+        ResponseBudget budget = new ResponseBudget(parts.memory().responseBytes());
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
@@ -185,6 +185,7 @@ public final class Services {
                 parts.gate(),
                 parts.headers(),
                 parts.space(),
+                new DeletionBound(state.store(), parts.memory().heapBytes()),
                 parts.access(),
                 config.maxTxnOps(),
                 calls,
@@ -195,7 +196,7 @@ public final class Services {
 
     private static LeaseService leaseService(Parts parts) {
         StateMachine state = parts.replica().state();
-        LeaseBound bound = new LeaseBound(state, Runtime.getRuntime().maxMemory());
+        LeaseBound bound = new LeaseBound(state, parts.memory().heapBytes());
         return new LeaseService(new LeaseService.Parts(
                 parts.replica().replicator()::submit,
                 parts.space()::check,

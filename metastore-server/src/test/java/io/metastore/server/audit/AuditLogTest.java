@@ -67,12 +67,12 @@ class AuditLogTest {
     }
 
     private AuditLog log(AuditLog.Target target) {
-        return new AuditLog(target, InstantSource.system(), this::thread, () -> null).start();
+        return new AuditLog(target, InstantSource.system(), this::thread, () -> null, 32 << 20).start();
     }
 
     private AuditLog log(Path file, long maxBytes, int maxFiles) throws IOException {
         LogRotation rotation = new LogRotation(maxBytes, 0, maxFiles, false, false);
-        return AuditLog.start(new AuditConfig(file, rotation), this::thread, () -> null);
+        return AuditLog.start(new AuditConfig(file, rotation), this::thread, () -> null, 32 << 20);
     }
 
     private static void put(AuditLog log, String key) {
@@ -273,7 +273,7 @@ class AuditLogTest {
     /** Calls end on this thread, whose event loop runs its tasks when the test says so. */
     private AuditLog logOnLoop(Path file, Executor loop) throws IOException {
         AuditConfig config = new AuditConfig(file, new LogRotation(1 << 30, 0, 0, false, false));
-        return AuditLog.start(config, this::thread, () -> loop);
+        return AuditLog.start(config, this::thread, () -> loop, 32 << 20);
     }
 
     private static void assertKeysInOrder(List<String> written, int count) {
@@ -423,7 +423,7 @@ class AuditLogTest {
         };
         ByteArrayOutputStream taken = new ByteArrayOutputStream();
         AuditLog log = new AuditLog(
-                () -> failures.get() == 0 ? full : taken, InstantSource.system(), this::thread, () -> null);
+                () -> failures.get() == 0 ? full : taken, InstantSource.system(), this::thread, () -> null, 32 << 20);
         for (int i = 0; i < lines; i++) {
             put(log, "k" + i);
         }

@@ -28,7 +28,7 @@ class AuditNotesTest {
     private static final int CALLS = 1 << 7;
 
     private final AuditLog log =
-            new AuditLog(OutputStream::nullOutputStream, InstantSource.system(), Thread::new, () -> null);
+            new AuditLog(OutputStream::nullOutputStream, InstantSource.system(), Thread::new, () -> null, 32 << 20);
     private final AuditNotes notes = new AuditNotes(1);
 
     private static Origin origin(int port) {

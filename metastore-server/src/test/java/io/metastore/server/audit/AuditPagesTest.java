@@ -22,7 +22,8 @@ class AuditPagesTest {
 
     /** Returns how many lines did not fit. */
     private static long add(AuditPages pages, int lines) {
-        AuditLog log = new AuditLog(OutputStream::nullOutputStream, InstantSource.system(), Thread::new, () -> null);
+        AuditLog log =
+                new AuditLog(OutputStream::nullOutputStream, InstantSource.system(), Thread::new, () -> null, 32 << 20);
         AuditRecord record = log.begin("etcdserverpb.KV/Range", Origin.ofConnection(null, null))
                 .request(RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k".repeat(KEY_BYTES)))

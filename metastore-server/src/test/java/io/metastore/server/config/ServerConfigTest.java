@@ -417,6 +417,7 @@ class ServerConfigTest {
             case LOG_FORMAT -> "console";
             case LOG_ROTATION_CONFIG_JSON -> "{\"maxsize\": 7}";
             case STORAGE_ENGINE -> "memory";
+            case MEMORY_BUDGET -> "268435456";
             default ->
                 switch (flag.kind()) {
                     case BOOL -> flag.defaultValue().equals("true") ? "false" : "true";

@@ -57,6 +57,7 @@ class GrpcServerTest {
                 1,
                 1 << 20,
                 1 << 20,
+                64 << 20,
                 100,
                 new KeepAlive(Duration.ZERO, Duration.ZERO, Duration.ZERO),
                 false);

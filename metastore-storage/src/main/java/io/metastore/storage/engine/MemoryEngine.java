@@ -139,6 +139,18 @@ public final class MemoryEngine implements KvEngine {
         return null;
     }
 
+    /** Estimates, in constant time, the heap that the current content occupies. Returns 0 once the engine is closed. */
+    public long heapBytes() {
+        Map<Bucket, PersistentTree> content = trees;
+        long bytes = 0;
+        if (content != null) {
+            for (PersistentTree tree : content.values()) {
+                bytes += tree.heapBytes();
+            }
+        }
+        return bytes;
+    }
+
     @Override
     public long bytesUsed() {
         long bytes = 0;

@@ -12,12 +12,25 @@ import org.jspecify.annotations.Nullable;
  * list.
  */
 final class PersistentTree {
-    static final PersistentTree EMPTY = new PersistentTree(null);
+    static final PersistentTree EMPTY = new PersistentTree(null, 0);
+
+    /** A node, and the headers and padding of its two arrays. */
+    private static final int ENTRY_OVERHEAD_BYTES = 72;
 
     private final @Nullable Node root;
+    private final long heapBytes;
 
-    private PersistentTree(@Nullable Node root) {
+    private PersistentTree(@Nullable Node root, long heapBytes) {
         this.root = root;
+        this.heapBytes = heapBytes;
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    private static long entryBytes(byte[] key, byte @Nullable [] value) {
+        return value == null ? 0 : (long) ENTRY_OVERHEAD_BYTES + key.length + value.length;
     }
 
     byte @Nullable [] get(byte[] key) {
@@ -33,12 +46,13 @@ final class PersistentTree {
     }
 
     PersistentTree put(byte[] key, byte[] value) {
-        return new PersistentTree(put(root, key, value));
+        return new PersistentTree(
+                put(root, key, value), heapBytes + entryBytes(key, value) - entryBytes(key, get(key)));
     }
 
     PersistentTree remove(byte[] key) {
         Node without = remove(root, key);
-        return without == root ? this : new PersistentTree(without);
+        return without == root ? this : new PersistentTree(without, heapBytes - entryBytes(key, get(key)));
     }
 
     /** Entries of {@code [from, to)}, ascending or descending. */

@@ -70,6 +70,7 @@ public final class KvService {
             ReadGate gate,
             ResponseHeaders headers,
             SpaceAlarm space,
+            DeletionBound deletions,
             Access access,
             int maxTxnOps,
             UnaryCalls calls,
@@ -78,7 +79,7 @@ public final class KvService {
             @Nullable Traffic traffic) {
         this.traffic = traffic;
         this.store = state.store();
-        this.deletions = new DeletionBound(store, Runtime.getRuntime().maxMemory());
+        this.deletions = deletions;
         this.replicator = replicator;
         this.gate = gate;
         this.headers = headers;

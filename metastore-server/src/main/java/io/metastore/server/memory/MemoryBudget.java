@@ -1,0 +1,74 @@
+package io.metastore.server.memory;
+
+import io.metastore.server.config.ServerConfig;
+import io.metastore.storage.engine.EngineConfig;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.watch.WatchConfig;
+
+/**
+ * The memory of one member, and the shares of its caches, queues and responses.
+ *
+ * <p>Members may have different budgets. A share therefore limits only what a member admits, caches or sends, never the
+ * effect of a committed entry.
+ *
+ * @param heapBytes heap for caches, requests and responses
+ * @param directBytes direct buffers, for network I/O
+ * @param engineBytes RocksDB's native memory, or heap for the data of the in-memory engine
+ */
+public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
+    private static final long MIB = 1 << 20;
+
+    /** Returns the budget of a member in this JVM. */
+    public static MemoryBudget of(ServerConfig config) {
+        long heap = Runtime.getRuntime().maxMemory();
+        MemoryBudget process = new MemoryBudget(
+                heap,
+                Long.getLong("metastore.direct.bytes", heap),
+                Long.getLong("metastore.native.bytes", EngineConfig.DEFAULT.nativeBytes()));
+        return of(config, process);
+    }
+
+    /** @param process the limits of the whole JVM, which no member can exceed */
+    static MemoryBudget of(ServerConfig config, MemoryBudget process) {
+        long total = config.memoryBudgetBytes() > 0 ? config.memoryBudgetBytes() : Long.MAX_VALUE;
+        long direct = Math.min(process.directBytes, total / 4);
+        if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
+            // Installing a snapshot holds the old and the new data at once.
+            long heap = Math.min(process.heapBytes, total - total / 4);
+            return new MemoryBudget(heap - heap / 3, direct, heap / 3);
+        }
+        long engine =
+                config.storageCacheBytes() > 0 ? config.storageCacheBytes() : Math.min(process.engineBytes, total / 4);
+        return new MemoryBudget(Math.min(process.heapBytes, total / 2), direct, engine);
+    }
+
+    /** The record cache, the read indexes and the size limit of one read. */
+    public MvccConfig store() {
+        return MvccConfig.forHeap(heapBytes);
+    }
+
+    /** Undelivered events are read from history again, so a large heap needs no larger queues. */
+    public WatchConfig watches() {
+        return WatchConfig.forHeap(Math.min(heapBytes, 384 * MIB));
+    }
+
+    /** Responses that clients have not read yet. */
+    public long responseBytes() {
+        return Math.min(heapBytes / 4, directBytes / 2);
+    }
+
+    /** Requests of calls in flight. */
+    public long requestBytes() {
+        return Math.min(heapBytes / 4, directBytes / 2);
+    }
+
+    /** The state of open calls. */
+    public long callBytes() {
+        return heapBytes / 2;
+    }
+
+    /** Audit records that wait for the disk. 32 MiB hold one second at 200,000 calls per second. */
+    public long auditBytes() {
+        return Math.min(32 * MIB, heapBytes / 8);
+    }
+}

@@ -84,6 +84,7 @@ class SlowRequestsTest {
                         .containsEntry("request content", "key: \"key\" value_size:6"))
                 .anySatisfy(line -> assertThat(line)
                         .containsEntry("response type", "/etcdserverpb.KV/Range")
+                        .containsEntry("response count", "1")
                         .containsEntry("request content", "key: \"key\""))
                 .anySatisfy(line -> assertThat(line.get("request content"))
                         .startsWith("compare:<target: VALUE")

@@ -1,8 +1,10 @@
 package io.metastore.server.diagnostics.slowlog;
 
 import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.config.SlowThresholds;
@@ -11,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,13 +74,18 @@ public final class SlowCalls {
      * @param responseBytes negative if there is no response
      */
     public void ended(long since, Call call, long responseBytes) {
+        ended(since, call, responseBytes, number -> 0);
+    }
+
+    /** Records a call with a response, whose integer fields are read by number only if the call is logged. */
+    public void ended(long since, Call call, long responseBytes, IntToLongFunction responseFields) {
         long took = clock.getAsLong() - since;
         if (took > leastNanos) {
-            tell(took, call, responseBytes);
+            tell(took, call, responseBytes, responseFields);
         }
     }
 
-    private void tell(long nanos, Call call, long responseBytes) {
+    private void tell(long nanos, Call call, long responseBytes, IntToLongFunction responseFields) {
         Object request = call.request();
         if (applies.isSlow(nanos)) {
             if (request instanceof RangeRequest) {
@@ -94,7 +102,7 @@ public final class SlowCalls {
             fields.put("response type", "/" + call.method());
             fields.put("request count", operations(request));
             fields.put("request size", call.requestBytes());
-            fields.put("response count", request instanceof PutRequest || request instanceof TxnRequest ? 0 : UNKNOWN);
+            fields.put("response count", responseCount(request, responseFields));
             fields.put("response size", responseBytes);
             fields.put("request content", RequestText.of(request));
             log.warn(LOG, "request stats", fields);
@@ -110,6 +118,17 @@ public final class SlowCalls {
         }
         String text = address.toString();
         return text.startsWith("/") ? text.substring(1) : text;
+    }
+
+    /** As in etcd, the count is -1 for requests other than these four. */
+    private static long responseCount(@Nullable Object request, IntToLongFunction responseFields) {
+        if (request instanceof RangeRequest) {
+            return responseFields.applyAsLong(RangeResponse.COUNT_FIELD_NUMBER);
+        }
+        if (request instanceof DeleteRangeRequest) {
+            return responseFields.applyAsLong(DeleteRangeResponse.DELETED_FIELD_NUMBER);
+        }
+        return request instanceof PutRequest || request instanceof TxnRequest ? 0 : UNKNOWN;
     }
 
     private static boolean isReadOnly(TxnRequest txn) {

@@ -132,7 +132,7 @@ public final class UnaryCalls {
             if (sent) {
                 call.close(Status.OK, new Metadata());
             }
-            shared.slow.ended(since, this, reply.size());
+            shared.slow.ended(since, this, reply.size(), reply::integerField);
             if (record != null) {
                 record.revision(reply.revision()).end(result);
             }

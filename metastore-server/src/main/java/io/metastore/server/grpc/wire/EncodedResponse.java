@@ -92,6 +92,17 @@ public final class EncodedResponse {
         return bytes.toByteArray();
     }
 
+    /** Returns the value of a top-level integer field, or 0 if it is absent. */
+    public long integerField(int number) {
+        VarintFieldScanner scanner = new VarintFieldScanner(number);
+        try {
+            writeTo(scanner);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return scanner.value();
+    }
+
     static int fieldSize(int tagSize, int length) {
         return tagSize + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
     }

@@ -10,6 +10,7 @@ import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.DataLossDetector;
 import io.metastore.server.cluster.ForcedCluster;
+import io.metastore.server.cluster.LeaderLog;
 import io.metastore.server.cluster.MemberAttributesPublisher;
 import io.metastore.server.cluster.MemberListFlusher;
 import io.metastore.server.cluster.MemberRemovalMonitor;
@@ -244,6 +245,7 @@ final class MemberStarter {
         OwnProposals own = new OwnProposals(memberId);
         Applier applier = new Applier(
                 state, quota, own, instrumentation.slowApplies(), instrumentation.requests(), storage.maxReadBytes());
+        applier.onLeadership(new LeaderLog(state.members()));
         applier.onLeadership(MemberMetrics.leaderChanges(instrumentation.metrics()));
 
         storage.data().keepLogIn(config.walDir(), memberId);
@@ -277,7 +279,7 @@ final class MemberStarter {
     private void awaitReady(DataDirectory data, Replica replica, DataLossDetector formerLife, AuthServices callers)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
-        await(raft.awaitReady(), Awaited.LEADER, replica.memberId());
+        await(raft.awaitReady(), Awaited.LEADER, replica);
         if (!formerLife.serves()) {
             throw Bootstrap.dataIsGone(replica.memberId());
         }
@@ -291,7 +293,7 @@ final class MemberStarter {
         if (!data.isNew()) {
             // The state on disk may lack acknowledged writes, such as revoked permissions.
             // A new member catches up by publishing its attributes, as etcd does at every start.
-            await(raft.reads().catchUp(), Awaited.COMMITTED_ENTRIES, replica.memberId());
+            await(raft.reads().catchUp(), Awaited.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
         }
         data.noteServing();
@@ -450,7 +452,7 @@ final class MemberStarter {
     }
 
     /** Waits without a timeout, until the condition holds or the member is closed, removed or found to have lost data. */
-    private void await(CompletableFuture<Void> done, Awaited awaited, long memberId)
+    private void await(CompletableFuture<Void> done, Awaited awaited, Replica replica)
             throws ExecutionException, InterruptedException, StartException {
         CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss);
         while (true) {
@@ -463,11 +465,17 @@ final class MemberStarter {
                     throw new StartException("closed while waiting for " + awaited.what);
                 }
                 if (dataLoss.isDone()) {
-                    throw Bootstrap.dataIsGone(memberId);
+                    throw Bootstrap.dataIsGone(replica.memberId());
                 }
                 return;
             } catch (TimeoutException notYet) {
-                LOG.warn("waiting for {}: {}", awaited.what, awaited.why);
+                if (replica.raft().isSoleVoter()) {
+                    LOG.info(
+                            "replaying the raft log applied-index={}",
+                            replica.applier().appliedIndex());
+                } else {
+                    LOG.warn("waiting for {}: {}", awaited.what, awaited.why);
+                }
             }
         }
     }

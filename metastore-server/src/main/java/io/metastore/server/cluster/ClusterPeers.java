@@ -1,6 +1,7 @@
 package io.metastore.server.cluster;
 
 import io.metastore.api.peer.MembersResponse;
+import io.metastore.server.config.Flag;
 import io.metastore.server.config.HostPort;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
@@ -70,11 +71,7 @@ public final class ClusterPeers {
                 new PeerNetwork.Settings(
                         bootstrap.identity().clusterId(),
                         self,
-                        bootstrap.contacts().stream()
-                                .filter(contact -> contact.id() == self)
-                                .findFirst()
-                                .map(ClusterPeers::urls)
-                                .orElse(config.advertisePeerUrls()),
+                        advertisedUrls(config, bootstrap),
                         listeners,
                         tls,
                         dialer,
@@ -104,6 +101,20 @@ public final class ClusterPeers {
         members.onChange(sync);
         var unused = caughtUp.thenRun(sync);
         return network;
+    }
+
+    /** The flag has the current address of a member that moved, unless it is left at its default. */
+    private static List<URI> advertisedUrls(ServerConfig config, Bootstrap bootstrap) {
+        URI unset = URI.create(Flag.INITIAL_ADVERTISE_PEER_URLS.defaultValue());
+        List<URI> urls = Stream.concat(
+                        bootstrap.contacts().stream()
+                                .filter(contact ->
+                                        contact.id() == bootstrap.identity().memberId())
+                                .flatMap(contact -> urls(contact).stream()),
+                        config.advertisePeerUrls().stream().filter(url -> !url.equals(unset)))
+                .distinct()
+                .toList();
+        return urls.isEmpty() ? config.advertisePeerUrls() : urls;
     }
 
     private static void storeLater(PeerUrlFile file, MemberStore members, List<Member> overrides, Executor blocking) {
@@ -162,6 +173,11 @@ public final class ClusterPeers {
             MembersResponse.Builder response = MembersResponse.newBuilder().setClusterId(clusterId);
             store.members().forEach(member -> response.addMembers(member.toProto()));
             return response.build();
+        }
+
+        @Override
+        public String nameOf(long member) {
+            return store.find(member).map(Member::name).orElse("");
         }
 
         @Override

@@ -1,0 +1,47 @@
+package io.metastore.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Stops one of two members and restarts it on another peer port, as when a pod is rescheduled. */
+@Timeout(180)
+class MovedMemberIT {
+    private static final Duration BOUND = Duration.ofSeconds(60);
+
+    @Test
+    void memberServesFromItsNewAddressAndTheLogExplainsTheOutage(@TempDir Path directory) {
+        try (ProcessCluster cluster = new ProcessCluster(Binaries.metastore(), directory, 2).start()) {
+            ProcessMember staying = cluster.member(0);
+            ProcessMember old = cluster.member(1);
+            Eventually.await(BOUND, staying::logTail, () -> staying.log()
+                    .contains("established TCP streaming connection with remote peer"));
+            int beforeOutage = staying.log().length();
+
+            assertThat(old.stop()).as("exit code after SIGTERM").isZero();
+            Eventually.await(
+                    BOUND,
+                    staying::logTail,
+                    () -> staying.log().indexOf("Connection refused", beforeOutage) > 0
+                            && staying.log().contains("lost leader"));
+            try (ProcessMember moved = new ProcessMember(old.program(), old.dataDir())) {
+                String founders =
+                        staying.memberName() + "=" + staying.peerUrl() + "," + old.memberName() + "=" + old.peerUrl();
+                moved.named(old.memberName()).inCluster(founders, "new").start();
+
+                String outage = staying.log().substring(beforeOutage);
+                assertThat(outage.lines()
+                                .filter(line -> line.contains("Connection refused") && line.contains(old.peerUrl())))
+                        .singleElement()
+                        .asString()
+                        .contains("\"name\":\"" + old.memberName());
+                assertThat(outage).contains("peer became inactive").doesNotContain("\"level\":\"error\"");
+                assertThat(moved.logOfThisStart()).contains("metastore-version", "elected leader");
+            }
+        }
+    }
+}

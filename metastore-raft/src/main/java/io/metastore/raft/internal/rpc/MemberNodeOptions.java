@@ -27,6 +27,21 @@ public final class MemberNodeOptions extends NodeOptions {
         this.meter = meter;
     }
 
+    /**
+     * How old a quorum's acknowledgements may be before the leader steps down. jraft dates an acknowledgement by its request
+     * and sends one heartbeat at a time, so its default of 0.9 election timeouts tolerates round trips of only 0.4. etcd steps
+     * down after up to two election timeouts without a response. Reads use ReadIndex and do not depend on this value.
+     */
+    @Override
+    public int getLeaderLeaseTimeoutMs() {
+        return 2 * getElectionTimeoutMs();
+    }
+
+    /** jraft discards responses after half an election timeout. This still lets the next heartbeat arrive in time. */
+    long heartbeatTimeoutMillis() {
+        return getElectionTimeoutMs() * 4L / 5;
+    }
+
     long self() {
         return self;
     }

@@ -38,6 +38,7 @@ public final class TransportRpcClient implements RpcClient {
     private @Nullable PeerCallMeter meter;
     private @Nullable InstallSnapshotBackoff snapshots;
     private boolean answersOnOwnThreads;
+    private long heartbeatTimeoutMillis;
 
     @Override
     public boolean init(RpcOptions options) {
@@ -45,6 +46,7 @@ public final class TransportRpcClient implements RpcClient {
         client = member.transport().connect(member.self());
         progress = member.progress();
         meter = member.meter();
+        heartbeatTimeoutMillis = member.heartbeatTimeoutMillis();
         snapshots = member.snapshots();
         answersOnOwnThreads = member.transport().hasOwnThreads();
         return true;
@@ -128,6 +130,7 @@ public final class TransportRpcClient implements RpcClient {
                 heard = noting(seen, member, last, callback);
             } else if (JraftInternals.isHeartbeat(append)) {
                 heard = ReadIndexHeartbeats.guard(callback);
+                timeoutMillis = heartbeatTimeoutMillis;
             }
         } else if (request instanceof InstallSnapshotRequest) {
             seen.snapshotSending(member);

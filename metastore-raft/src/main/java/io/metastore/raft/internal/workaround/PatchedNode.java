@@ -108,6 +108,15 @@ public final class PatchedNode extends NodeImpl {
      */
     @Override
     public Message handlePreVoteRequest(RequestVoteRequest request) {
+        Message response = evaluatePreVote(request);
+        // jraft dates a leader's lease by its slowest live follower, so the leader would support that follower's
+        // campaign.
+        return isLeader() && response instanceof RequestVoteResponse vote
+                ? vote.toBuilder().setGranted(false).build()
+                : response;
+    }
+
+    private Message evaluatePreVote(RequestVoteRequest request) {
         List<PeerId> voters = getCurrentConf().getPeers();
         PeerId candidate = new PeerId();
         if (!candidate.parse(request.getServerId()) || latestConfiguration().contains(candidate)) {

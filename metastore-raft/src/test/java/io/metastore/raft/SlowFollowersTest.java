@@ -1,0 +1,61 @@
+package io.metastore.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import io.metastore.raft.internal.runtime.PeerIds;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(90)
+@Tag("member")
+class SlowFollowersTest {
+    private volatile Executor delivery = Runnable::run;
+
+    @Test
+    void leaderKeepsLeadershipWhenRoundTripsExceedHalfTheElectionTimeout(@TempDir Path dir) throws Exception {
+        try (LocalGroup group = new LocalGroup(dir, 3)) {
+            group.electionTimeout = Duration.ofSeconds(2);
+            group.transport = new Wiretap(group.network, call -> delivery.execute(call::passOn));
+            group.startAll().awaitAgreement();
+            long leader = group.awaitLeader();
+            long term = group.node(leader).leadership().term();
+            long follower = group.running().keySet().stream()
+                    .filter(id -> id != leader)
+                    .findAny()
+                    .orElseThrow();
+            RequestVoteRequest preVote = RequestVoteRequest.newBuilder()
+                    .setGroupId("local")
+                    .setServerId(PeerIds.of(follower).toString())
+                    .setPeerId(PeerIds.of(leader).toString())
+                    .setTerm(term + 1)
+                    .setLastLogTerm(term)
+                    .setLastLogIndex(Long.MAX_VALUE)
+                    .setPreVote(true)
+                    .build();
+
+            CountDownLatch heartbeats = new CountDownLatch(10);
+            delivery = call -> {
+                heartbeats.countDown();
+                CompletableFuture.delayedExecutor(1200, TimeUnit.MILLISECONDS).execute(call);
+            };
+
+            while (!heartbeats.await(50, TimeUnit.MILLISECONDS)) {
+                assertThat(group.jraft(leader).isLeader()).isTrue();
+                assertThat(((RequestVoteResponse) group.jraft(leader).handlePreVoteRequest(preVote)).getGranted())
+                        .isFalse();
+            }
+            delivery = Runnable::run;
+            assertThat(group.node(leader).leadership().term()).isEqualTo(term);
+        }
+    }
+}

@@ -143,7 +143,8 @@ class ResponseMemoryTest {
 
     @Test
     void whatTakesMoreThanThereIsIsRefusedAsGrpcGoDoes() throws Exception {
-        String refusal = ".*\"grpc: trying to send message larger than max \\(\\d+ vs\\. 8388608\\)\"}";
+        String refusal =
+                ".*\"grpc: trying to send message larger than max \\(\\d+ vs\\. 8388608\\); .*--memory-budget\\)\"}";
         store(1, 4 * MIB);
         assertThat(ask().answer).matches(refusal);
         store(60_000, 10); // little more than a MiB, but many objects

@@ -19,6 +19,8 @@ import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.ReadOnlyTxn;
 import io.metastore.storage.state.TxnKind;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -133,6 +135,15 @@ public final class ReadCalls {
 
         void reply(EncodedResponse reply, @Nullable Caller caller) {
             access.requireUnchangedSince(caller);
+            CompletableFuture<Void> turn = answer.reserve(reply.size());
+            if (turn != null) {
+                // A waiting call holds no data. Reading again later is still linearizable.
+                var unused = turn.thenRunAsync(this, readers).exceptionally(failure -> {
+                    accept(Objects.requireNonNullElse(failure.getCause(), failure));
+                    return null;
+                });
+                return;
+            }
             end(true);
             answer.reply(reply);
         }

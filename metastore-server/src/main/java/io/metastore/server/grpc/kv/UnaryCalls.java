@@ -28,6 +28,8 @@ import io.metastore.server.metrics.CallMetrics;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * layers between frame and handler as gRPC allows.
  */
 public final class UnaryCalls {
+    private static final long MEMORY_WAIT_SECONDS = 10;
+
     private final CallChecks checks;
     private final ResponseBudget budget;
     private final CallMetrics metrics;
@@ -72,6 +76,7 @@ public final class UnaryCalls {
         private volatile boolean closed;
         // Bytes taken from the budget; negative once the call has ended.
         private long held;
+        private volatile @Nullable CompletableFuture<Void> reservation;
 
         Answer(
                 ServerCall<?, EncodedResponse> call,
@@ -138,22 +143,72 @@ public final class UnaryCalls {
             }
         }
 
-        private synchronized boolean take(long bytes) {
-            if (held < 0 || !shared.budget.take(bytes)) {
-                return false;
+        /**
+         * Reserves memory for the response of a read. A call waits at most once.
+         *
+         * @return null if the caller may reply now; otherwise it drops the response and reads again on completion
+         */
+        @Nullable
+        CompletableFuture<Void> reserve(long bytes) {
+            if (bytes < ResponseBudget.LEAST_BYTES || bytes > Integer.MAX_VALUE) {
+                return null;
             }
-            held = bytes;
-            return true;
+            CompletableFuture<Void> turn;
+            synchronized (this) {
+                if (reservation != null || held < 0) {
+                    return null;
+                }
+                turn = shared.budget.reserve(bytes);
+                reservation = turn;
+                if (turn.isDone() && !turn.isCompletedExceptionally()) {
+                    held = bytes;
+                    return null;
+                }
+            }
+            return turn.orTimeout(MEMORY_WAIT_SECONDS, TimeUnit.SECONDS).handle((granted, failure) -> {
+                if (failure != null || !hold(bytes)) {
+                    throw shared.budget.refusal(bytes);
+                }
+                return null;
+            });
+        }
+
+        private boolean take(long bytes) {
+            synchronized (this) {
+                // A range may have grown a little while its read waited.
+                if (bytes <= held + held / 8) {
+                    return true;
+                }
+            }
+            return hold(0) && shared.budget.take(bytes) && hold(bytes);
+        }
+
+        /** Replaces this call's reservation. If the call has closed, releases the new one and returns false. */
+        private boolean hold(long bytes) {
+            long before;
+            synchronized (this) {
+                before = held;
+                if (before >= 0) {
+                    held = bytes;
+                }
+            }
+            // Outside the lock, because releasing memory resumes other calls.
+            long released = before < 0 ? bytes : before;
+            if (released > 0) {
+                shared.budget.give(released);
+            }
+            return before >= 0;
         }
 
         /**
          * Called when the call has nothing more to send.
          */
-        private synchronized void ended() {
-            if (held > 0) {
-                shared.budget.give(held);
+        private void ended() {
+            hold(-1);
+            CompletableFuture<Void> turn = reservation;
+            if (turn != null) {
+                turn.cancel(false);
             }
-            held = -1;
         }
 
         void fail(Throwable failure) {

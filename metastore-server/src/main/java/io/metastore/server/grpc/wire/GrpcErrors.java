@@ -28,7 +28,8 @@ public final class GrpcErrors {
             return known.error().status();
         }
         if (cause instanceof ResponseTooLargeException tooLarge) {
-            return Status.RESOURCE_EXHAUSTED.withDescription(tooLarge.getMessage());
+            return Status.RESOURCE_EXHAUSTED.withDescription(
+                    tooLarge.getMessage() + "; read in pages, or raise the member's memory (--memory-budget)");
         }
         if (cause instanceof RaftException.Refused refused) {
             return errorOf(refused).status();

@@ -14,6 +14,7 @@ import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UserAddOptions;
@@ -58,9 +59,10 @@ class ReadCallsTest {
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
     private final Deque<Runnable> readers = new ArrayDeque<>();
     private final RoughClock clock = new RoughClock();
+    private final ResponseBudget budget = new ResponseBudget(100_000);
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
-            new ResponseBudget(100_000),
+            budget,
             new CallMetrics(new Metrics(), false),
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),
             null);
@@ -75,6 +77,7 @@ class ReadCallsTest {
     private static final class Call<Q extends MessageLite> extends ServerCall<Request<Q>, EncodedResponse> {
         private final MethodDescriptor<Request<Q>, EncodedResponse> method;
         private final List<Status> ends = new ArrayList<>();
+        private ServerCall.Listener<Request<Q>> listener;
 
         Call(MethodDescriptor<Request<Q>, EncodedResponse> method) {
             this.method = method;
@@ -113,6 +116,7 @@ class ReadCallsTest {
         var listener = calls.handler(replying, read).startCall(call, new Metadata());
         listener.onMessage(new Request<>(request, null, request.getSerializedSize()));
         listener.onHalfClose();
+        call.listener = listener;
         return call;
     }
 
@@ -126,6 +130,39 @@ class ReadCallsTest {
     @AfterEach
     void close() {
         state.close();
+    }
+
+    @Test
+    void largeReadWaitsUntilEarlierResponseIsRead() {
+        PutRequest put = PutRequest.newBuilder()
+                .setKey(copyFromUtf8("a"))
+                .setValue(copyFromUtf8("v".repeat(60_000)))
+                .build();
+        state.apply(new Command.Put(put), 1, 1).orThrow();
+        state.commit(1, 1);
+        RangeRequest range = RangeRequest.newBuilder()
+                .setKey(put.getKey())
+                .setSerializable(true)
+                .build();
+        var unread = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        var cancelled = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        var waiting = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        runReaders();
+        assertThat(waiting.ends).isEmpty();
+
+        cancelled.listener.onCancel();
+        unread.listener.onComplete();
+        runReaders();
+
+        assertThat(waiting.ends).containsExactly(Status.OK);
+        waiting.listener.onComplete();
+        assertThat(budget.held()).isZero();
+    }
+
+    private void runReaders() {
+        while (!readers.isEmpty()) {
+            readers.remove().run();
+        }
     }
 
     /** What was read may be what its reader may no longer see. */

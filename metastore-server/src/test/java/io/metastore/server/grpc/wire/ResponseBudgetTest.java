@@ -2,6 +2,7 @@ package io.metastore.server.grpc.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class ResponseBudgetTest {
@@ -16,6 +17,35 @@ class ResponseBudgetTest {
         budget.give(60);
         assertThat(budget.take(60)).isTrue();
         assertThat(budget.held()).isEqualTo(100);
+    }
+
+    @Test
+    void waitersAreServedInOrderAndCancelledOnesAreSkipped() {
+        assertThat(budget.reserve(60)).isCompleted();
+        var cancelled = budget.reserve(100);
+        var second = budget.reserve(95);
+        var third = budget.reserve(10);
+        cancelled.cancel(false);
+        assertThat(third).isNotDone();
+
+        budget.give(60);
+        assertThat(second).isCompleted();
+        assertThat(third).isNotDone();
+        budget.give(95);
+        assertThat(third).isCompleted();
+        assertThat(budget.held()).isEqualTo(10);
+    }
+
+    @Test
+    void fullQueueRefusesWithLimitAndRemedy() {
+        assertThat(budget.take(100)).isTrue();
+        for (int i = 0; i < ResponseBudget.MAX_WAITERS; i++) {
+            assertThat(budget.reserve(1)).isNotDone();
+        }
+        assertThat(budget.reserve(1))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContainingAll("100 bytes", "--memory-budget");
     }
 
     @Test

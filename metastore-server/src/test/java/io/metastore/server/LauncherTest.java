@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,7 +35,7 @@ class LauncherTest {
         for (Path launcher :
                 new Path[] {linkedHome.resolve("bin/metastore"), linkedBin.resolve("metastore"), linkedFile}) {
             assertThat(run(java, launcher, ""))
-                    .contains(" -cp " + home + "/lib/* ")
+                    .contains("-Djava.library.path=" + home + "/lib/native:")
                     .endsWith(".Main --name=a\n");
         }
     }
@@ -49,7 +51,7 @@ class LauncherTest {
         command.environment().put("METASTORE_JAVA", java.toString());
         command.environment().put("CDPATH", ".");
 
-        assertThat(outputOf(command)).contains(" -cp " + home + "/lib/* ");
+        assertThat(outputOf(command)).contains("-Djava.library.path=" + home + "/lib/native:");
     }
 
     /** The JVM takes the last of two. */
@@ -80,22 +82,66 @@ class LauncherTest {
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
         write("sys/fs/cgroup/memory/outer/memory.limit_in_bytes", "943718400\n");
         write("sys/fs/cgroup/memory/outer/inner/memory.limit_in_bytes", "838860800\n");
-        assertThat(run(java, launcher, "")).contains(" -Xmx400m ");
+        assertThat(run(java, launcher, "")).contains(" -Xmx393m ");
     }
 
-    /** Each time that it is full, all threads stop. */
     @Test
-    void theYoungGenerationIsLargerWhereTheHeapMayGrowMuch() throws Exception {
-        Path launcher = launcherOfAnotherMachine();
-        String text = Files.readString(launcher);
-        Files.writeString(launcher, text.replace("/proc/meminfo", directory + "/meminfo"));
-        Path java = java(directory.resolve("java"));
+    void memoryBudgetComesFromFlagVariableOrFile() throws Exception {
+        String sized = " -Xmx90m -XX:MaxDirectMemorySize=45m ";
+        assertThat(launch(Map.of(), "--memory-budget=268435456")).contains(sized);
+        assertThat(launch(Map.of(), "-memory-budget", "268435456")).contains(sized);
+        assertThat(launch(Map.of("ETCD_MEMORY_BUDGET", "268435456"))).contains(sized);
+        Path file = write("etcd.yaml", "# memory-budget: 1\nmemory-budget: 268435456 # 256 MiB\n");
+        assertThat(launch(Map.of(), "--memory-budget=1", "--config-file=" + file))
+                .contains(sized);
+        assertThat(launch(Map.of(), "--memory-budget=134217728"))
+                .startsWith("metastore: 128 MiB of memory is below the minimum");
+        assertThat(launch(Map.of(), "--memory-budget=1g")).startsWith("metastore: --memory-budget: expected a decimal");
+    }
 
-        write("meminfo", "MemTotal:       25165824 kB\n");
-        assertThat(run(java, launcher, "")).contains("-Xms380m -Xmx12288m -Xmn152m -Dmetastore.heap.bytes=398458880 ");
+    @Test
+    void operatorsCollectorReplacesOurs() throws Exception {
+        assertThat(launch(Map.of())).contains("UseSerialGC");
+        for (String variable :
+                List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "METASTORE_JAVA_OPTS")) {
+            assertThat(launch(Map.of(variable, "-ea -XX:+UseG1GC"))).doesNotContain("UseSerialGC", "NewSize");
+        }
+    }
 
-        write("meminfo", "MemTotal:       1048576 kB\n");
-        assertThat(run(java, launcher, "")).contains("-Xms160m -Xmx512m -Xmn40m -Dmetastore.heap.bytes=167772160 ");
+    @Test
+    void bundledJdk24GetsNoExperimentalOptionAndNeedsNoProc() throws Exception {
+        jdk("runtime", "24.0.2");
+        String other = jdk("other", "25").getParent().getParent().toString();
+        assertThat(launch(Map.of("METASTORE_JAVA", "", "JAVA_HOME", other)))
+                .startsWith("-XX:")
+                .contains("--enable-native-access")
+                .doesNotContain("CompactObjectHeaders");
+    }
+
+    @Test
+    void cacheIsRequestedOnlyWithSpareMemoryAndUsedUntilAJarChanges() throws Exception {
+        String missing = "-Dmetastore.missing.cache=";
+        write("lib/a.jar", "1");
+        write("proc/meminfo", "MemTotal: 1048576 kB\n");
+        assertThat(launch(Map.of())).doesNotContain(missing);
+        write("proc/meminfo", "MemTotal: 8388608 kB\n");
+        assertThat(launch(Map.of("METASTORE_AUTO_TRAIN", "0"))).doesNotContain(missing);
+
+        Path cache = write(launch(Map.of()).split(missing)[1].split(" ")[0], "");
+        assertThat(launch(Map.of())).contains("-XX:SharedArchiveFile=" + cache).doesNotContain(missing);
+        write("lib/a.jar", "22");
+        assertThat(launch(Map.of())).contains(missing).doesNotContain("SharedArchiveFile");
+    }
+
+    private String launch(Map<String, String> environment, String... arguments) throws Exception {
+        ProcessBuilder command =
+                new ProcessBuilder("sh", launcherOfAnotherMachine().toString());
+        command.command().addAll(List.of(arguments));
+        command.environment().keySet().retainAll(List.of("PATH"));
+        command.environment()
+                .put("METASTORE_JAVA", java(directory.resolve("java")).toString());
+        command.environment().putAll(environment);
+        return outputOf(command);
     }
 
     @Test
@@ -130,28 +176,6 @@ class LauncherTest {
         assertThat(run(java, launcher, "")).isEqualTo("musl: perhaps\n");
     }
 
-    /** A JVM that is asked for large pages where there are none says so each time. */
-    @Test
-    void theJvmAsksForLargePagesWhereTheSystemHasThem() throws Exception {
-        Path launcher = launcherOfAnotherMachine();
-        Path java = java(directory.resolve("java"));
-        assertThat(run(java, launcher, "")).doesNotContain("HugePages");
-
-        write("sys/kernel/mm/transparent_hugepage/hpage_pmd_size", "2097152\n");
-        write("sys/kernel/mm/transparent_hugepage/enabled", "always madvise [never]\n");
-        assertThat(run(java, launcher, "")).doesNotContain("HugePages");
-
-        write("sys/kernel/mm/transparent_hugepage/enabled", "always [madvise] never\n");
-        assertThat(run(java, launcher, "-XX:-UseTransparentHugePages"))
-                .contains(" -XX:+UseTransparentHugePages ")
-                .endsWith(" -XX:-UseTransparentHugePages io.metastore.server.Main --name=a\n");
-
-        write("sys/kernel/mm/transparent_hugepage/hpage_pmd_size", "536870912\n");
-        assertThat(run(java, launcher, ""))
-                .as("the heap would be rounded up to such pages")
-                .doesNotContain("HugePages");
-    }
-
     /** The manual of Kubernetes has an option before the command. */
     @Test
     void scriptsFindEtcdsToolForSnapshots() throws Exception {
@@ -177,9 +201,7 @@ class LauncherTest {
     /** The launcher, made to look below our directory for what differs between machines. */
     private Path launcherOfAnotherMachine() throws IOException {
         String launcher = Files.readString(Path.of("src/main/dist/bin/metastore"));
-        return write(
-                "bin/metastore",
-                launcher.replaceAll("/(proc/self|sys/fs|sys/kernel|usr/lib/jvm|opt)/", directory + "/$1/"));
+        return write("bin/metastore", launcher.replaceAll("/(proc|sys/fs|usr/lib/jvm|opt)/", directory + "/$1/"));
     }
 
     private Path write(String file, String text) throws IOException {

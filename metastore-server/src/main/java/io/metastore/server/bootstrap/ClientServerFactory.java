@@ -123,7 +123,8 @@ final class ClientServerFactory {
 
     /** Builds the services. Does not block and needs no leader. */
     Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry) {
-        ExecutorService readers = threads.pool("read", 2, READ_QUEUE);
+        MemoryBudget memory = MemoryBudget.of(config);
+        ExecutorService readers = threads.pool("read", memory.readThreads(), READ_QUEUE);
         ExecutorService urgentReaders = threads.pool("urgent-read", 2, READ_QUEUE);
         ExecutorService defrag = threads.pool("defrag", 1, DEFRAG_QUEUE);
         StateMachine state = replica.state();
@@ -142,7 +143,7 @@ final class ClientServerFactory {
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .build();
         closer.register(loopback::shutdownNow);
-        MemoryBudget memory = MemoryBudget.of(config);
+
         List<ServerServiceDefinition> services = Services.of(
                 new Services.Parts(
                         config,

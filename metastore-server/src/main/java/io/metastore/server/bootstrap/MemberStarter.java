@@ -21,6 +21,7 @@ import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.data.StartException;
+import io.metastore.server.memory.HeapSizer;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.HostMeters;
@@ -270,8 +271,8 @@ final class MemberStarter {
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, replicator);
         startParting(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
-        FullGcTrigger.ofServer(() -> applier.hasWorkedFor(LONG_APPLY))
-                .ifPresent(garbage -> threads.repeat(FullGcTrigger.EVERY, garbage::look));
+        HeapSizer.ofProcess(() -> applier.hasWorkedFor(LONG_APPLY), () -> flushWriteBuffers(state, stateDisk))
+                .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
         return replica;
     }
 
@@ -332,6 +333,21 @@ final class MemberStarter {
         }
     }
 
+    private void flushWriteBuffers(StateMachine state, SpaceGuard disk) {
+        var unused = CompletableFuture.completedFuture(null)
+                .thenRunAsync(
+                        () -> {
+                            if (disk.hasRoomNow()) {
+                                state.prepareSave();
+                            }
+                        },
+                        threads.admin())
+                .exceptionally(failure -> {
+                    LOG.warn("failed to flush idle write buffers", failure);
+                    return null;
+                });
+    }
+
     private void removed() {
         removal.complete(null);
         host.onRemoved().run();
@@ -381,6 +397,7 @@ final class MemberStarter {
                 .withReadTimeout(config.requestTimeout())
                 .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)
                 .withSnapshotBytesPerSecond(config.snapshotTransferBytes())
+                .withMaxInFlightBytes(memory.proposalBytes())
                 .withFsync(config.fsync())
                 .withTransport(peers);
     }

@@ -12,7 +12,9 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.diagnostics.stats.StatsCommand;
 import io.metastore.server.logging.Fatal;
 import io.metastore.server.logging.LogSetup;
+import io.metastore.server.memory.MemoryBudget;
 import java.io.IOException;
+import java.security.Security;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -47,7 +49,20 @@ public final class Commands {
             // Flag parsing and log set-up are part of every start, so the training run includes them.
             return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
         }
-        return runConfigured(line, environment, serve);
+        shortenDnsCache();
+        return runConfigured(line, environment, (config, log) -> {
+            BackgroundTraining.schedule();
+            return serve.run(config, log);
+        });
+    }
+
+    /** A restarted peer may have a new address. By default the JVM caches lookups for 30 s and failures for 10 s. */
+    private static void shortenDnsCache() {
+        if (Security.getProperty("networkaddress.cache.ttl") == null) {
+            Security.setProperty("networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "1"));
+        }
+        Security.setProperty(
+                "networkaddress.cache.negative.ttl", System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
     }
 
     /** The work of the process, run after configuration and logging are set up. */
@@ -112,11 +127,13 @@ public final class Commands {
         if (!config.fsync()) {
             log.warn("unsafe: --unsafe-no-fsync loses acknowledged writes in a power cut");
         }
+        MemoryBudget memory = MemoryBudget.of(config);
         log.info(
-                "starting java={} heapBytes={} nativeBytes={} cores={} dataDir={} set={}",
+                "starting java={} heapBytes={} directBytes={} nativeBytes={} cores={} dataDir={} set={}",
                 Runtime.version(),
-                Runtime.getRuntime().maxMemory(),
-                Long.getLong("metastore.native.bytes", 0),
+                memory.heapBytes(),
+                memory.directBytes(),
+                memory.engineBytes(),
                 Runtime.getRuntime().availableProcessors(),
                 config.dataDir().toAbsolutePath(),
                 options);

@@ -133,7 +133,7 @@ final class TrainingRun {
         ProcessBuilder process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
+                        "-Xmx64m",
                         // JVM log lines would precede the result on standard output.
                         "-Xlog:disable",
                         "-Xlog:all=warning:stderr",

@@ -163,7 +163,8 @@ public final class Services {
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
         Executor readers = parts.pools().readers();
-        ResponseBudget budget = new ResponseBudget(parts.memory().responseBytes());
+        ResponseBudget budget = new ResponseBudget(
+                parts.memory().responseBytes(), parts.memory().smallResponseBytes());
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),

@@ -17,6 +17,7 @@ import io.metastore.storage.watch.WatchConfig;
  */
 public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
     private static final long MIB = 1 << 20;
+    private static final long SMALL_HEAP_BYTES = 128 * MIB;
 
     /** Returns the budget of a member in this JVM. */
     public static MemoryBudget of(ServerConfig config) {
@@ -44,7 +45,27 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
 
     /** The record cache, the read indexes and the size limit of one read. */
     public MvccConfig store() {
-        return MvccConfig.forHeap(heapBytes);
+        MvccConfig usual = MvccConfig.forHeap(heapBytes);
+        long maxReadBytes =
+                readThreads() == 1 ? Math.min(SMALL_HEAP_BYTES / 4, heapBytes * 3 / 8) : usual.maxReadBytes();
+        return new MvccConfig(
+                readThreads() == 1 ? usual.cacheBytes() / 2 : usual.cacheBytes(),
+                usual.spillBytes(),
+                maxReadBytes,
+                usual.compactionBatch(),
+                usual.compactionPause(),
+                usual.hashedRecords(),
+                usual.maxWholeBytes());
+    }
+
+    /** Each thread holds one response. A small heap trades concurrency and cache for the size of that response. */
+    public int readThreads() {
+        return heapBytes < SMALL_HEAP_BYTES ? 1 : 2;
+    }
+
+    /** Log entries that are proposed but not applied. Each is held in several copies. */
+    public long proposalBytes() {
+        return Math.min(64 * MIB, heapBytes / 8);
     }
 
     /** Undelivered events are read from history again, so a large heap needs no larger queues. */
@@ -55,6 +76,11 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
     /** Responses that clients have not read yet. */
     public long responseBytes() {
         return Math.min(heapBytes / 4, directBytes / 2);
+    }
+
+    /** Unread responses below 1 MiB, which have a limit of their own. */
+    public long smallResponseBytes() {
+        return Math.min(heapBytes / 4, directBytes / 4);
     }
 
     /** Requests of calls in flight. */

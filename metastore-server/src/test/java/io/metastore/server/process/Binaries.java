@@ -64,7 +64,7 @@ public final class Binaries {
                 Files.isExecutable(launcher),
                 "no packaged server: %s is missing (`mvn -DskipTests package`, or set METASTORE_HOME)"
                         .formatted(launcher));
-        Program server = Program.of(OURS, launcher);
+        Program server = Program.of(OURS, launcher).withEnvironment("METASTORE_AUTO_TRAIN", "0");
         return setting(JAVA_OPTIONS)
                 .map(options -> server.withEnvironment(JAVA_OPTIONS, options))
                 .orElse(server);

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What tools that start, stop and freeze an etcd expect of the command that they start. */
 @Tag("compat")
@@ -40,6 +42,7 @@ class LauncherIT {
         try (ProcessMember member = start()) {
             assertThat(ProcessHandle.of(member.pid()).orElseThrow().descendants())
                     .isEmpty();
+            assertThat(Path.of("/proc/" + member.pid() + "/cmdline")).content().startsWith("etcd\0");
         }
     }
 
@@ -144,7 +147,18 @@ class LauncherIT {
     }
 
     @Test
-    void readsWhatIsNotAsciiAlsoWhereNoLocaleIsSet() throws IOException {
+    void runsFromPathWithColonSpaceAndWildcard() throws IOException {
+        Path bin = Path.of(Binaries.metastore().command().get(0)).getParent();
+        Path home = Files.createDirectories(directory.resolve("a: [b]*/bin")).getParent();
+        Files.createSymbolicLink(home.resolve("lib"), bin.resolveSibling("lib"));
+        Path launcher = Files.copy(bin.resolve("metastore"), home.resolve("bin/metastore"));
+
+        assertThat(output("sh", launcher.toString(), "--version")).contains("MetaStore Version");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "xx_XX.UTF-8"})
+    void decodesNonAsciiArgumentsWithoutAnInstalledLocale(String locale) throws IOException {
         // printf makes the bytes: what this JVM would make of the letter depends on its own locale.
         ProcessBuilder shell = new ProcessBuilder(
                 "sh",
@@ -152,6 +166,7 @@ class LauncherIT {
                 "exec \"$0\" \"--warning-apply-duration=1$(printf '\\302\\265')x\" 2>&1",
                 Binaries.metastore().command().get(0));
         shell.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));
+        shell.environment().put("LANG", locale);
         String output = new String(shell.start().getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
         assertThat(output).contains("invalid value \"1\u00b5x\" for flag -warning-apply-duration: parse error");

@@ -25,7 +25,7 @@ public final class JraftSettings {
     private static final int APPLY_BATCH = 256;
 
     private static final int ONE_MIB = 1 << 20;
-    private static final long MAX_LOGS_IN_MEMORY_BYTES = 64L << 20;
+    private static final long MIN_LOGS_IN_MEMORY_BYTES = 8L << 20;
     private static final int MAX_REPLICATOR_IN_FLIGHT = 32;
 
     private JraftSettings() {}
@@ -71,8 +71,9 @@ public final class JraftSettings {
         options.setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
         // jraft's bytewise checksum costs a fifth of the CPU of large puts. Log frames and peer RPCs have a CRC32C.
         options.setEnableLogEntryChecksum(false);
-        options.setMaxLogsInMemoryBytes(MAX_LOGS_IN_MEMORY_BYTES);
-        options.setMaxReplicatorInflightMsgs(MAX_REPLICATOR_IN_FLIGHT);
+        long logBytes = Math.max(MIN_LOGS_IN_MEMORY_BYTES, config.maxInFlightBytes());
+        options.setMaxLogsInMemoryBytes(logBytes);
+        options.setMaxReplicatorInflightMsgs((int) Math.min(MAX_REPLICATOR_IN_FLIGHT, logBytes / 2 / ONE_MIB));
         options.setMaxByteCountPerRpc(ONE_MIB);
         options.setMaxBodySize(ONE_MIB);
         options.setMaxAppendBufferSize(ONE_MIB);

@@ -87,7 +87,7 @@ class LauncherTest {
 
     @Test
     void memoryBudgetComesFromFlagVariableOrFile() throws Exception {
-        String sized = " -Xmx90m -XX:MaxDirectMemorySize=45m ";
+        String sized = " -Xmx90m -XX:MaxDirectMemorySize=60m ";
         assertThat(launch(Map.of(), "--memory-budget=268435456")).contains(sized);
         assertThat(launch(Map.of(), "-memory-budget", "268435456")).contains(sized);
         assertThat(launch(Map.of("ETCD_MEMORY_BUDGET", "268435456"))).contains(sized);

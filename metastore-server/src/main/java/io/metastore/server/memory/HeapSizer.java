@@ -19,7 +19,7 @@ public final class HeapSizer {
     private static final int QUIET_TICKS = 15;
 
     private static final long WORTH_RELEASING_BYTES = 16L << 20;
-    private static final long SMALL_GARBAGE_BYTES = 64L << 20;
+    private static final long SMALL_GARBAGE_BYTES = 128L << 20;
     private static final long LARGE_GARBAGE_BYTES = 384L << 20;
 
     /** The JVM's heap. */

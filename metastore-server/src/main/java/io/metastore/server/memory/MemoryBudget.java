@@ -22,9 +22,10 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
     /** Returns the budget of a member in this JVM. */
     public static MemoryBudget of(ServerConfig config) {
         long heap = Runtime.getRuntime().maxMemory();
+        long direct = Long.getLong("io.netty.maxDirectMemory", 0);
         MemoryBudget process = new MemoryBudget(
                 heap,
-                Long.getLong("metastore.direct.bytes", heap),
+                direct > 0 ? direct : heap,
                 Long.getLong("metastore.native.bytes", EngineConfig.DEFAULT.nativeBytes()));
         return of(config, process);
     }

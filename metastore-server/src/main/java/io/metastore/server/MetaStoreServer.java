@@ -127,7 +127,8 @@ public final class MetaStoreServer implements AutoCloseable {
             LOG.warn("further error in a failed member: {}", what, cause);
             return;
         }
-        closing.completeExceptionally(cause); // from here on the listeners reject all input
+        // From here on the listeners reject all input, even if an orderly shutdown has already begun.
+        closing.obtrudeException(cause);
         LOG.error("member failed: {}", what, cause);
         startThread("stop-failed", () -> {
             failureThread = Thread.currentThread();

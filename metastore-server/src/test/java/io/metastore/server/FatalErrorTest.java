@@ -109,6 +109,22 @@ class FatalErrorTest {
     }
 
     @Test
+    void fatalErrorDuringAnOrderlyShutdownRejectsCalls() throws Exception {
+        MetaStoreServer server = start(builder("m"));
+        var kv = KVGrpc.newBlockingStub(channel(server));
+        Thread closing = new Thread(server::close);
+
+        synchronized (server) { // holds the shutdown back
+            closing.start();
+            Eventually.await(TIMEOUT, () -> "close() has begun", () -> closing.getState() == Thread.State.BLOCKED);
+            server.failed("injected", cause);
+
+            assertUnavailable(() -> kv.range(GET));
+        }
+        closing.join();
+    }
+
+    @Test
     void handlerIsCalledOnceAndDataSurvives() throws Exception {
         List<String> reported = new CopyOnWriteArrayList<>();
         MetaStoreServer server = start(builder("m").onFatal((what, failure) -> reported.add(what)));

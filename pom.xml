@@ -34,7 +34,7 @@
     <commonmark.version>0.32.0</commonmark.version>
     <commons-io.version>2.22.0</commons-io.version>
     <commons-lang3.version>3.20.0</commons-lang3.version>
-    <compiler.checks>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.*sources/.* -Xep:FutureReturnValueIgnored:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup</compiler.checks>
+    <compiler.checks>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.*sources/.* -Xep:FutureReturnValueIgnored:OFF -Xep:DefaultLocale:ERROR -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup</compiler.checks>
     <compiler.test-checks>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-.*sources/.* -Xep:FutureReturnValueIgnored:OFF -Xep:NullAway:OFF -XepDisableAllWarnings</compiler.test-checks>
     <!-- While code is being written: -Dcompiler.warnings=-Xlint:all shows them all instead of failing at the first. -->
     <compiler.warnings>-Werror</compiler.warnings>

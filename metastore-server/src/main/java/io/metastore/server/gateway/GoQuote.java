@@ -1,6 +1,7 @@
 package io.metastore.server.gateway;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 
 /** Characters and bytes as Go prints them in the messages of its parsers (Go: strconv.Quote). */
 final class GoQuote {
@@ -34,10 +35,10 @@ final class GoQuote {
             return "\\" + CONTROL.charAt(codePoint - FIRST_CONTROL);
         }
         if (codePoint < ' ' || codePoint == 0x7f) {
-            return "\\x%02x".formatted(codePoint);
+            return String.format(Locale.ROOT, "\\x%02x", codePoint);
         }
         if ((codePoint >= 0x80 && codePoint <= 0xa0) || codePoint == 0xad) {
-            return "\\u%04x".formatted(codePoint);
+            return String.format(Locale.ROOT, "\\u%04x", codePoint);
         }
         return Character.toString(codePoint);
     }

@@ -134,9 +134,7 @@ public final class MetaStoreExtension
     /** Disables authentication and removes all keys, leases, alarms, users and roles. Watches see the deletions. */
     public void wipe() {
         StoreAdmin admin = new MemberControl(server()).admin();
-        if (admin.wipe()) {
-            admin.defragment();
-        }
+        admin.wipe(List.of(admin), Long.MAX_VALUE);
     }
 
     @Override

@@ -176,6 +176,15 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
+         * Sets the memory that the member may use: at least 32 MiB, and 256 MiB by default. The in-memory engine gets a quarter of
+         * it for data, and raises the NOSPACE alarm when that is full.
+         */
+        public Builder memoryBudget(long bytes) {
+            flags.put(Flag.MEMORY_BUDGET, Long.toString(bytes));
+            return this;
+        }
+
+        /**
          * Sets server flags as on the command line, such as {@code --auto-compaction-retention=1h}.
          *
          * @throws IllegalArgumentException if a flag is unknown or its value is malformed

@@ -10,13 +10,17 @@ import io.metastore.embedded.client.Lock;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.testing.TestCluster;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,5 +105,27 @@ class MetaStoreLifecycleTest {
             store.client().put("audited-key", "v");
         }
         assertThat(log).content().contains("audited-key");
+    }
+
+    @Test
+    void eachMemberHasItsOwnMemoryBudget() {
+        Consumer<MetaStoreClient> write16MiB =
+                client -> IntStream.range(0, 160).forEach(i -> client.put("k" + i, new byte[105_000]));
+        try (MetaStore small = MetaStore.inMemory().memoryBudget(32 << 20).start();
+                MetaStore large = MetaStore.inMemory().start();
+                TestCluster cluster =
+                        TestCluster.builder().memoryBudget(32 << 20).start()) {
+            for (MetaStoreClient full : List.of(small.client(), cluster.client())) {
+                assertThatThrownBy(() -> write16MiB.accept(full))
+                        .hasFieldOrPropertyWithValue("reason", Reason.NO_SPACE);
+                assertThat(full.get("k0")).isPresent();
+            }
+            write16MiB.accept(large.client());
+            cluster.wipe();
+            assertThat(cluster.client().putIfAbsent("k0", new byte[1 << 20])).isTrue();
+        }
+        assertThatThrownBy(MetaStore.inMemory().memoryBudget(1)::start)
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("memory-budget");
     }
 }

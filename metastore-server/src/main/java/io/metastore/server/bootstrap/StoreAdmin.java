@@ -35,6 +35,7 @@ public final class StoreAdmin {
     private static final int ATTEMPTS = 3;
     private static final long TIMEOUT_SECONDS = 30;
     private static final int BATCH = 256;
+
     private static final int MIN_BCRYPT_COST = 4;
     private static final String ROOT = Caller.MEMBER.user();
     private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
@@ -55,17 +56,13 @@ public final class StoreAdmin {
     /**
      * Disables authentication and removes all alarms, keys, leases, users and roles.
      *
-     * @return whether the store was full; its history is then compacted, and each member must {@link #defragment}
+     * @param members all members of the cluster; each has its own quota
+     * @param maxKeptBytes the history of a larger or full store is compacted too
      */
-    public boolean wipe() {
+    public void wipe(List<StoreAdmin> members, long maxKeptBytes) {
         catchUp();
-        boolean full = !state.alarms().active(AlarmType.NOSPACE).isEmpty();
-        applyAll(state.alarms().active(AlarmType.NONE).stream()
-                .map(alarm -> new Command.Alarm(AlarmRequest.newBuilder()
-                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                        .setMemberID(alarm.getMemberID())
-                        .setAlarm(alarm.getAlarm())
-                        .build())));
+        boolean compacts = !state.alarms().active(AlarmType.NOSPACE).isEmpty() || state.dbSize() > maxKeptBytes;
+        clearAlarms();
         AuthState auth = state.auth().state();
         if (auth.enabled()) {
             change(new AuthChange.Disable());
@@ -81,14 +78,25 @@ public final class StoreAdmin {
                 .setKey(ALL_KEYS)
                 .setRangeEnd(ALL_KEYS)
                 .build()));
-        if (full) {
+        if (compacts) {
             compact();
+            members.forEach(StoreAdmin::defragment);
+            catchUp();
+            clearAlarms(); // a full member raises NOSPACE again until its space is free
         }
-        return full;
+    }
+
+    private void clearAlarms() {
+        applyAll(state.alarms().active(AlarmType.NONE).stream()
+                .map(alarm -> new Command.Alarm(AlarmRequest.newBuilder()
+                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                        .setMemberID(alarm.getMemberID())
+                        .setAlarm(alarm.getAlarm())
+                        .build())));
     }
 
     /** Returns the space of compacted history to this member's quota. */
-    public void defragment() {
+    private void defragment() {
         catchUp();
         await(() -> state.store().compactor().erased(state.store().compactedRevision()));
         state.defragment();

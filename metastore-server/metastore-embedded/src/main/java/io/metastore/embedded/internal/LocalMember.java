@@ -12,6 +12,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** One run of a member, from its start until it stops, with its in-process channel. */
 public final class LocalMember implements AutoCloseable {
+    private static final long DEFAULT_MEMORY_BUDGET = 256L << 20;
+
     private final MetaStoreServer server;
     private final MemberControl control;
     private final CompletableFuture<Channel> ready;
@@ -24,7 +26,9 @@ public final class LocalMember implements AutoCloseable {
      * @throws IllegalArgumentException if a flag is invalid
      */
     public LocalMember(Map<Flag, String> flags, Set<URI> blockedPeers) {
-        MetaStoreServer.Builder builder = MetaStoreServer.builder();
+        ClassPreloader.startOnce();
+        MetaStoreServer.Builder builder =
+                MetaStoreServer.builder().option(Flag.MEMORY_BUDGET, Long.toString(DEFAULT_MEMORY_BUDGET));
         flags.forEach(builder::option);
         server = builder.build();
         control = new MemberControl(server);

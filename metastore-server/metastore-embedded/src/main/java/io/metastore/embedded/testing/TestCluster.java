@@ -55,6 +55,8 @@ public final class TestCluster implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final long POLL_MILLIS = 10;
+    /** A wipe compacts a larger store, so that the history of earlier tests does not use up the quota. */
+    private static final long MAX_KEPT_BYTES = 1 << 20;
 
     private final TempDirectory directory = TempDirectory.create();
     private final ClientRuntime runtime = new ClientRuntime();
@@ -195,9 +197,11 @@ public final class TestCluster implements AutoCloseable {
         runtime.abortAll();
         members.stream().filter(member -> !member.isRunning()).forEach(TestMember::launch);
         heal();
-        if (admin().wipe()) {
-            members.forEach(member -> member.control().orElseThrow().admin().defragment());
-        }
+        admin().wipe(
+                        members.stream()
+                                .map(member -> member.control().orElseThrow().admin())
+                                .toList(),
+                        MAX_KEPT_BYTES);
         enableAuthIfConfigured();
         catchUp();
     }
@@ -378,6 +382,12 @@ public final class TestCluster implements AutoCloseable {
         /** Keeps the state in RocksDB, which needs {@code org.rocksdb:rocksdbjni}. Data survives restarts with either engine. */
         public Builder onDisk(boolean enabled) {
             flags.put(Flag.STORAGE_ENGINE, enabled ? "rocksdb" : "memory");
+            return this;
+        }
+
+        /** Sets each member's {@linkplain io.metastore.embedded.MetaStore.Builder#memoryBudget memory budget}. */
+        public Builder memoryBudget(long bytes) {
+            flags.put(Flag.MEMORY_BUDGET, Long.toString(bytes));
             return this;
         }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 @Tag("member")
-class ReadmeSnippetTest {
+class JavaSnippetsTest {
     private static final String PROGRAM = """
             import com.google.protobuf.ByteString;
             import io.grpc.ManagedChannel;
@@ -28,9 +29,10 @@ class ReadmeSnippetTest {
 
     /** Uses its own JVM, because the snippet writes to the working directory and to standard output. */
     @Test
-    void embeddingSnippetCompilesAndReadsItsWrite(@TempDir Path directory) throws Exception {
-        String snippet = Page.read(Repository.ROOT.resolve("README.md"))
+    void serverSnippetCompilesAndReadsItsWrite(@TempDir Path directory) throws Exception {
+        String snippet = Page.read(Repository.ROOT.resolve("docs/embedding.md"))
                 .blocks("java")
+                .filter(block -> block.contains("MetaStoreServer"))
                 .findFirst()
                 .orElseThrow();
         Files.writeString(directory.resolve("Example.java"), PROGRAM.formatted(snippet));
@@ -50,5 +52,18 @@ class ReadmeSnippetTest {
         } finally {
             example.destroyForcibly();
         }
+    }
+
+    @Test
+    void otherSnippetsQuoteTheExamples() {
+        String examples = Repository.read(
+                        Repository.files("metastore-server/metastore-embedded/examples", ".java").stream())
+                .replaceAll("\\s", "");
+        assertThat(Stream.of("README.md", "docs/embedding.md", "docs/test-clusters.md")
+                        .flatMap(
+                                page -> Page.read(Repository.ROOT.resolve(page)).blocks("java"))
+                        .filter(block -> !block.contains("MetaStoreServer")))
+                .isNotEmpty()
+                .allMatch(block -> examples.contains(block.replaceAll("\\s", "")));
     }
 }

@@ -5,16 +5,18 @@ import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A member's data directory, locked by one process at a time.
@@ -25,12 +27,17 @@ import org.jspecify.annotations.Nullable;
  * member/new         exists until the member serves for the first time
  * member/lost        exists if a member that started alone was found to have lost its data
  * member/snap        an empty file that makes etcd fail here, see {@link EtcdGuard}
+ * member/wal/        empty; k3s and RKE2 take it as the sign of an initialized member
+ * member/imported    exists if the member was imported from etcd
  * member/state/      the state database
  * member/raft/       log/ (or a symlink to it), meta/, snapshot/
  * restoring/         exists while a snapshot restore is incomplete
+ * importing/         exists while an import from etcd is incomplete
+ * member.etcd/       etcd's member directory, kept after an import
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String IDENTITY = "identity";
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rwx------");
 
@@ -45,23 +52,22 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Creates the directory if needed, restricts it to its owner, and locks it.
+     * Creates the directory if needed, restricts it to its owner if permitted, and locks it.
      * @throws StartException if another process holds it, it belongs to etcd, a restore into it is
-     * incomplete, or its permissions cannot be restricted
+     * incomplete, or it is not writable
      */
     public static DataDirectory open(Path directory) throws StartException {
+        requireDecoded(directory);
         Path member = directory.resolve("member");
         boolean founded = Files.exists(member.resolve(IDENTITY));
         if (!founded) {
             requireNoOtherData(directory, member);
         }
         try {
-            if (!Files.isDirectory(directory)) { // Java before 17.0.14 would refuse a link to one
-                Files.createDirectories(directory);
-            }
-            requireOwnerOnly(directory);
+            createDirectories(directory);
+            restrictToOwner(directory);
             Files.createDirectories(member);
-            requireOwnerOnly(member);
+            restrictToOwner(member);
             DirectoryLock lock = DirectoryLock.tryAcquire(member);
             if (lock == null) {
                 throw new StartException("data directory %s is in use by another process".formatted(directory));
@@ -81,11 +87,35 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Like mkdir -p. The JDK's method skips a missing directory before "..", and before 17.0.14 rejects symlinks. */
+    private static void createDirectories(Path directory) throws IOException {
+        Path parent = directory.getParent();
+        if (parent != null && !Files.exists(parent)) {
+            createDirectories(parent);
+        }
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(directory);
+        }
+    }
+
+    /** The JVM replaces undecodable bytes in its arguments, which would silently select a new, empty directory. */
+    private static void requireDecoded(Path directory) throws StartException {
+        if (directory.toString().indexOf('\uFFFD') >= 0 && !Files.exists(directory)) {
+            throw new StartException("the path %s is not valid UTF-8: pass a symlink to it".formatted(directory));
+        }
+    }
+
+    /** Whether the directory holds etcd's data and no MetaStore member. */
+    public static boolean belongsToEtcd(Path directory) {
+        Path member = directory.resolve("member");
+        return !Files.exists(member.resolve(IDENTITY)) && EtcdGuard.hasEtcdData(member);
+    }
+
     /** A new member would serve an empty store where the operator expects data. */
     private static void requireNoOtherData(Path directory, Path member) throws StartException {
         if (EtcdGuard.hasEtcdData(member)) {
             throw new StartException(
-                    "data directory %s holds the data of an etcd: restore a snapshot of it with metastore snapshot restore"
+                    "data directory %s holds the data of an etcd: start a member on it to import it, or use etcd's own tools"
                             .formatted(directory));
         }
         if (Files.exists(restoreDirectory(directory))) {
@@ -100,8 +130,8 @@ public final class DataDirectory implements AutoCloseable {
         return directory.resolve("restoring");
     }
 
-    /** The JDK says what happened by the name of the exception. */
-    private static String reasonOf(IOException failure) {
+    /** Describes a failure, including the cause that the JDK gives only as the exception type. */
+    public static String reasonOf(IOException failure) {
         if (failure instanceof AccessDeniedException denied) {
             return "permission denied: " + denied.getFile();
         }
@@ -113,13 +143,23 @@ public final class DataDirectory implements AutoCloseable {
                 : String.valueOf(failure.getMessage());
     }
 
-    private static void requireOwnerOnly(Path directory) throws IOException {
+    private static void restrictToOwner(Path directory) throws IOException {
         if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             return;
         }
-        Set<PosixFilePermission> mode = EnumSet.copyOf(Files.getPosixFilePermissions(directory));
-        if (!OWNER_ONLY.containsAll(mode)) {
+        Set<PosixFilePermission> mode = Files.getPosixFilePermissions(directory);
+        if (OWNER_ONLY.containsAll(mode)) {
+            return;
+        }
+        try {
             Files.setPosixFilePermissions(directory, OWNER_ONLY);
+        } catch (FileSystemException denied) {
+            // Only the owner can change the mode, and a mounted volume often belongs to root.
+            LOG.warn(
+                    "cannot restrict directory to its owner dir={} mode={} error={}",
+                    directory,
+                    PosixFilePermissions.toString(mode),
+                    reasonOf(denied));
         }
     }
 
@@ -171,15 +211,16 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private void linkLogTo(Path place) throws IOException, StartException {
+        requireDecoded(place);
         if (!hasLog() && isInUse(place)) {
             throw new StartException(
                     "%s holds the raft log of a member whose data directory is missing:".formatted(place)
                             + " restore that directory, or delete the log if the member was removed permanently");
         }
         make(place);
-        requireOwnerOnly(place);
+        restrictToOwner(place);
         make(raft());
-        requireOwnerOnly(raft());
+        restrictToOwner(raft());
         // A log within the data directory is found when that has been moved, or is mounted elsewhere.
         Path target = place.toRealPath();
         boolean movesAlong = target.startsWith(raft().resolve("../..").toRealPath());
@@ -279,6 +320,17 @@ public final class DataDirectory implements AutoCloseable {
         if (Files.deleteIfExists(newFile())) {
             force(member);
         }
+    }
+
+    /** Durably records an import from etcd. The member is new to its peers until it serves. */
+    public void noteImported() throws IOException {
+        Files.createFile(member.resolve("imported"));
+        noteNew();
+    }
+
+    /** Whether the member was imported from etcd and has not served since. */
+    public boolean isNewlyImported() {
+        return isNew() && Files.exists(member.resolve("imported"));
     }
 
     private Path newFile() {

@@ -7,8 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps etcd and MetaStore out of each other's data directories. Neither reads the other's files, so each would serve an
- * empty store there.
+ * Recognizes etcd's data directories, and keeps etcd out of MetaStore's, where it would serve an empty store.
  *
  * <p>etcd creates the directory {@code member/snap} before it writes anything, wherever its WAL is, and exits if it cannot
  * (etcd: etcdserver/bootstrap.go, bootstrapSnapshot). A regular file of that name therefore stops it.
@@ -31,14 +30,22 @@ final class EtcdGuard {
 
     /** Makes etcd fail on this member directory. The guard file is empty, so a full disk has room for it. */
     static void install(Path member) throws IOException {
-        if (isInstalled(member)) {
-            return;
+        if (!isInstalled(member)) {
+            if (Files.exists(member.resolve(SNAP))) {
+                moveEtcdDataAside(member);
+            }
+            Files.createFile(member.resolve(SNAP));
+            DataDirectory.force(member);
         }
-        if (Files.exists(member.resolve(SNAP))) {
-            moveEtcdDataAside(member);
+        // After the guard, without which this directory would look like etcd's.
+        if (!Files.exists(member.resolve(WAL))) {
+            try {
+                Files.createDirectory(member.resolve(WAL));
+                DataDirectory.force(member);
+            } catch (IOException failure) { // a member must start on a full disk
+                LOG.warn("cannot create member/wal, which k3s and RKE2 look for error={}", failure.toString());
+            }
         }
-        Files.createFile(member.resolve(SNAP));
-        DataDirectory.force(member);
     }
 
     /** etcd ran here before the directory had a guard. Clients may have written to it, so its files are kept. */

@@ -133,7 +133,7 @@ class SnapshotCommandTest {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + wal))
                 .isZero();
 
-        assertThat(wal).doesNotExist();
+        assertThat(wal).isEmptyDirectory();
         assertThat(target.resolve("member/raft/log")).isDirectory();
     }
 

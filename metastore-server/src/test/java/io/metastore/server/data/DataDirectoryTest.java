@@ -41,9 +41,11 @@ class DataDirectoryTest {
         Path guard = bootstrap().resolve("snap");
         assertThat(guard).isRegularFile();
         Files.delete(guard);
+        Files.delete(guard.resolveSibling("wal"));
 
         DataDirectory.open(directory).close();
 
+        assertThat(guard.resolveSibling("wal")).isEmptyDirectory();
         assertThat(guard).isRegularFile();
     }
 
@@ -52,7 +54,7 @@ class DataDirectoryTest {
         Path member = bootstrap();
         Files.delete(member.resolve("snap"));
         Files.createFile(Files.createDirectory(member.resolve("snap")).resolve("db"));
-        Files.createFile(Files.createDirectory(member.resolve("wal")).resolve("0.wal"));
+        Files.createFile(member.resolve("wal").resolve("0.wal"));
 
         DataDirectory.open(directory).close();
 
@@ -67,7 +69,7 @@ class DataDirectoryTest {
     @ValueSource(strings = {"member/wal", "restoring"})
     void ownDataOpensBeside(String other) throws Exception {
         bootstrap();
-        Files.createDirectory(directory.resolve(other));
+        Files.createDirectories(directory.resolve(other));
 
         try (DataDirectory data = DataDirectory.open(directory)) {
             assertThat(Identity.read(data)).isEqualTo(new Identity(1, 2));

@@ -63,7 +63,7 @@ final class RocksDatabase implements AutoCloseable {
             DBOptions options = own(databaseOptions(config, cache));
             List<ColumnFamilyDescriptor> descriptors = descriptors(config, cache);
             List<ColumnFamilyHandle> handles = new ArrayList<>();
-            db = own(RocksDB.open(options, directory.toString(), descriptors, handles));
+            db = own(RocksDB.open(options, NativePath.of(directory), descriptors, handles));
             handles.forEach(this::own);
             for (int id = 0; id < families.length; id++) {
                 // Batches name column families by number: RocksDB's default one, which stays empty, then our buckets.

@@ -161,7 +161,7 @@ public final class RocksEngine implements KvEngine {
         try (Checkpoint checkpoint = Checkpoint.create(database.db)) {
             // Without a log the copy holds what is in files, so everything has to be.
             flushOpen();
-            checkpoint.createCheckpoint(target.toString());
+            checkpoint.createCheckpoint(NativePath.of(target));
         } catch (RocksDBException failure) {
             throw failed("checkpoint to " + target, failure);
         } finally {

@@ -190,7 +190,9 @@ class LauncherTest {
                 .isEqualTo("snapshot status x.db -wjson\n");
         assertThat(outputOf(new ProcessBuilder("sh", file, "version")))
                 .isEqualTo("etcdutl version: " + Version.ETCD + "\nAPI version: 3.7\n");
-        assertThat(outputOf(new ProcessBuilder("sh", file, "defrag"))).startsWith("Error: no command \"defrag\" here");
+        assertThat(outputOf(new ProcessBuilder("sh", file, "defrag"))).isEqualTo("defrag\n");
+        assertThat(outputOf(new ProcessBuilder("sh", file, "migrate")))
+                .startsWith("Error: no command \"migrate\" here");
     }
 
     private Path jdk(String home, String version) throws IOException {

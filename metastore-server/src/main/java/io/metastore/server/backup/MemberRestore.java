@@ -1,19 +1,13 @@
 package io.metastore.server.backup;
 
-import io.metastore.raft.RaftSeed;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
-import io.metastore.server.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.ClusterIds;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.engine.EngineConfig;
-import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.engine.RocksEngine;
-import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -23,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,13 +30,9 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberRestore {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRestore.class);
-    /** As etcdutl, in whose log there is an entry for each member. */
-    private static final long TERM = 1;
 
     private final Settings settings;
     private final Progress progress;
-    /** Where the raft log has been begun, if not in the data directory. */
-    private @Nullable Path logElsewhere;
 
     /**
      * What etcdutl's options of the same names say.
@@ -83,24 +72,25 @@ final class MemberRestore {
         boolean retry = Files.exists(work);
         boolean existed = Files.exists(settings.dataDir());
         boolean walDirExisted = settings.walDir().map(Files::exists).orElse(true);
+        StagedMember staged = new StagedMember(work, settings.dataDir(), settings.walDir());
         try {
             Files.createDirectories(work);
             DataDirectory.force(settings.dataDir());
-            delete(work.resolve("member")); // left by an interrupted restore
+            StagedMember.delete(work.resolve("member")); // left by an interrupted restore
             if (!settings.skipHashCheck()) {
                 SnapshotChecksum.check(settings.snapshot(), progress);
             }
             try (BoltFile file = BoltFile.open(settings.snapshot())) {
-                write(file, cluster, work);
+                List<Member> members = members(cluster);
+                staged.write(file, identity(members), members, settings.bumpRevision(), progress);
             }
             Files.move(work.resolve("member"), settings.dataDir().resolve("member"), StandardCopyOption.ATOMIC_MOVE);
-            delete(work);
+            StagedMember.delete(work);
             DataDirectory.force(settings.dataDir());
         } catch (IOException | StartException | RuntimeException failure) {
-            // After a failed retry the interrupted restore is still incomplete.
-            delete(retry ? work.resolve("member") : work);
-            if (logElsewhere != null) {
-                delete(logElsewhere);
+            staged.discard();
+            if (!retry) { // after a failed retry the interrupted restore is still incomplete
+                StagedMember.delete(work);
             }
             if (!walDirExisted) {
                 Files.deleteIfExists(settings.walDir().orElseThrow());
@@ -115,44 +105,14 @@ final class MemberRestore {
         LOG.info("restored snapshot path={} dataDir={}", settings.snapshot(), settings.dataDir());
     }
 
-    private void write(BoltFile file, InitialCluster cluster, Path work) throws IOException, StartException {
-        List<Member> members = members(cluster);
-        List<Long> voters = members.stream().map(Member::id).toList();
-        long index = members.size();
+    private Identity identity(List<Member> members) {
         long self = members.stream()
                 .filter(member -> member.name().equals(settings.name()))
                 .findFirst()
                 .orElseThrow()
                 .id();
-        // What is within the directory of the member itself is where the log is without the option.
-        Optional<Path> walDir = settings.walDir()
-                .filter(dir -> !DataDirectory.isWithin(dir, settings.dataDir().resolve("member")));
-        try (DataDirectory data = DataDirectory.open(work)) {
-            data.keepLogIn(walDir, self);
-            if (walDir.isPresent()) {
-                logElsewhere = data.log().toRealPath();
-            }
-            try (KvEngine engine = RocksEngine.open(data.state(), EngineConfig.DEFAULT)) {
-                progress.begin("restoring", file.totalBytes());
-                StateMachine.restore(engine, file, members, settings.bumpRevision(), index, TERM, progress::at);
-                RaftSeed.write(
-                        data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
-            }
-            new Identity(ClusterIds.ofCluster(voters), self).write(data);
-            if (logElsewhere != null) {
-                leadToLog(data, logElsewhere);
-            }
-        }
-    }
-
-    /** A log within the data directory is found also when that is moved, or mounted elsewhere: by a link from where it will be. */
-    private void leadToLog(DataDirectory data, Path log) throws IOException {
-        Path root = settings.dataDir().toRealPath();
-        if (log.startsWith(root)) {
-            Files.delete(data.log());
-            Files.createSymbolicLink(data.log(), root.resolve("member/raft").relativize(log));
-            DataDirectory.force(data.raft());
-        }
+        return new Identity(
+                ClusterIds.ofCluster(members.stream().map(Member::id).toList()), self);
     }
 
     private static List<Member> members(InitialCluster cluster) {
@@ -174,17 +134,6 @@ final class MemberRestore {
         }
         try (var files = Files.list(directory)) {
             return files.allMatch(DataDirectory.restoreDirectory(directory)::equals);
-        }
-    }
-
-    private static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (var files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
         }
     }
 }

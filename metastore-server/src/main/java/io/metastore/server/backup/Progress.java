@@ -4,14 +4,18 @@ import java.io.PrintStream;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Shows a progress line if there is a terminal. Not thread-safe.
+ * Reports progress on a terminal line or in the log. Not thread-safe.
  */
 final class Progress {
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LOG_STEP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final @Nullable PrintStream terminal;
+    private @Nullable Logger log;
     private String what = "";
     private long total;
     private long startedNanos;
@@ -28,6 +32,12 @@ final class Progress {
         return new Progress(Boolean.getBoolean("metastore.terminal") ? err : null);
     }
 
+    static Progress inLog() {
+        Progress progress = new Progress(null);
+        progress.log = LoggerFactory.getLogger(Progress.class);
+        return progress;
+    }
+
     void begin(String name, long totalBytes) {
         what = name;
         total = totalBytes;
@@ -40,6 +50,9 @@ final class Progress {
         if (terminal != null && now - shownNanos >= STEP_NANOS) {
             shownNanos = now;
             show(line(what, Math.min(bytes, total), total, now - startedNanos), terminal);
+        } else if (log != null && now - shownNanos >= LOG_STEP_NANOS) {
+            shownNanos = now;
+            log.info(line(what, Math.min(bytes, total), total, now - startedNanos));
         }
     }
 

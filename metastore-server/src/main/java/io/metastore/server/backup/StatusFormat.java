@@ -1,12 +1,13 @@
 package io.metastore.server.backup;
 
 import io.metastore.storage.backup.SnapshotStatus;
+import io.metastore.storage.mvcc.KvHash;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How {@code etcdutl} prints the status of a snapshot (etcd: etcdutl/printer*.go). */
+/** How {@code etcdutl} prints a snapshot status or a hash (etcd: etcdutl/printer*.go). */
 enum StatusFormat {
     SIMPLE {
         @Override
@@ -43,31 +44,49 @@ enum StatusFormat {
     TABLE {
         @Override
         String print(SnapshotStatus status) {
-            List<String> names = List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION");
-            List<String> cells = row(status);
-            StringBuilder top = new StringBuilder();
-            StringBuilder head = new StringBuilder("│");
-            StringBuilder body = new StringBuilder("│");
-            for (int i = 0; i < names.size(); i++) {
-                int width = Math.max(names.get(i).length(), cells.get(i).length());
-                top.append("─".repeat(width + 2)).append(i + 1 < names.size() ? "┬" : "");
-                head.append(' ').append(centered(names.get(i), width)).append(" │");
-                body.append(' ')
-                        .append(" ".repeat(width - cells.get(i).length()))
-                        .append(cells.get(i))
-                        .append(" │");
-            }
-            return "┌%s┐%n%s%n├%s┤%n%s%n└%s┘%n"
-                    .formatted(
-                            top,
-                            head,
-                            top.toString().replace('┬', '┼'),
-                            body,
-                            top.toString().replace('┬', '┴'));
+            return table(List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"), row(status));
         }
     };
 
     abstract String print(SnapshotStatus status);
+
+    String print(KvHash hash) {
+        String value = Integer.toUnsignedString(hash.hash());
+        String revision = Long.toString(hash.hashRevision());
+        String compacted = Long.toString(hash.compactRevision());
+        return switch (this) {
+            case SIMPLE -> String.join(", ", value, revision, compacted) + "\n";
+            case JSON ->
+                "{\"hash\":%s,\"hashRevision\":%s,\"compactRevision\":%s}\n".formatted(value, revision, compacted);
+            case FIELDS ->
+                "\"Hash\" : %s\n\"Hash revision\" : %s\n\"Compact revision\" : %s\n"
+                        .formatted(value, revision, compacted);
+            case TABLE ->
+                table(List.of("HASH", "HASH REVISION", "COMPACT REVISION"), List.of(value, revision, compacted));
+        };
+    }
+
+    private static String table(List<String> names, List<String> cells) {
+        StringBuilder top = new StringBuilder();
+        StringBuilder head = new StringBuilder("│");
+        StringBuilder body = new StringBuilder("│");
+        for (int i = 0; i < names.size(); i++) {
+            int width = Math.max(names.get(i).length(), cells.get(i).length());
+            top.append("─".repeat(width + 2)).append(i + 1 < names.size() ? "┬" : "");
+            head.append(' ').append(centered(names.get(i), width)).append(" │");
+            body.append(' ')
+                    .append(" ".repeat(width - cells.get(i).length()))
+                    .append(cells.get(i))
+                    .append(" │");
+        }
+        return "┌%s┐%n%s%n├%s┤%n%s%n└%s┘%n"
+                .formatted(
+                        top,
+                        head,
+                        top.toString().replace('┬', '┼'),
+                        body,
+                        top.toString().replace('┬', '┴'));
+    }
 
     static Optional<StatusFormat> named(String name) {
         return Arrays.stream(values())

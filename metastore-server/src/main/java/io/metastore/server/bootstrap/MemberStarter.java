@@ -6,6 +6,8 @@ import io.metastore.raft.RaftMembers;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.auth.SimpleTokens;
+import io.metastore.server.backup.EtcdImport;
+import io.metastore.server.backup.ImportQuorum;
 import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.DataLossDetector;
@@ -143,6 +145,7 @@ final class MemberStarter {
     /** Starts the member and returns when it serves clients. */
     RunningMember build()
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
+        EtcdImport.runIfNeeded(config);
         DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
         ClientListeners listeners = ClientListeners.reserve(config, closer);
         PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));
@@ -153,6 +156,9 @@ final class MemberStarter {
         AuthServices callers = AuthServices.start(config, storage.state(), threads, instrumentation.metrics(), closer);
         Cluster cluster = resolveCluster(bootstrap, storage);
         Peers peers = startPeers(cluster, storage, dialer);
+        if (data.isNewlyImported() && !cluster.forced()) {
+            ImportQuorum.await(cluster.identity(), storage.state().members().members(), dialer, closing::isDone);
+        }
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         bootstrap.store(data, storage.state().appliedIndex());

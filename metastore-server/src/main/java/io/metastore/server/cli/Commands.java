@@ -1,5 +1,6 @@
 package io.metastore.server.cli;
 
+import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
@@ -36,6 +37,10 @@ public final class Commands {
         if (!line.isEmpty() && line.get(0).equals(SnapshotCommand.NAME)) {
             logToStandardError();
             return SnapshotCommand.run(line.subList(1, line.size()), System.out, System.err);
+        }
+        if (!line.isEmpty() && OfflineCommand.NAMES.contains(line.get(0))) {
+            logToStandardError();
+            return OfflineCommand.run(line, System.out, System.err);
         }
         if (!line.isEmpty() && line.get(0).equals(StatsCommand.NAME)) {
             logToStandardError();

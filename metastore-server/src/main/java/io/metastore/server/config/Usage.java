@@ -24,6 +24,9 @@ public final class Usage {
               metastore snapshot save | status | restore
                 Save, inspect or restore a backup. Use -h for options.
 
+              metastore defrag | hashkv | check-import
+                Work on the files of a stopped member. Use -h for options.
+
               metastore stats prefixes | hot-keys | clients
                 Show the largest prefixes, hottest keys or busiest clients. Use -h for options.
 

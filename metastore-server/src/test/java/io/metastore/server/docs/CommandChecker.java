@@ -2,6 +2,7 @@ package io.metastore.server.docs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
@@ -80,6 +81,12 @@ final class CommandChecker {
 
     private static boolean isValidServerCommand(List<String> arguments) {
         String group = arguments.get(0);
+        if (OfflineCommand.NAMES.contains(group)) {
+            ByteArrayOutputStream help = new ByteArrayOutputStream();
+            PrintStream out = new PrintStream(help, true, UTF_8);
+            return OfflineCommand.run(List.of(group, "--help"), out, out) == 0
+                    && flags(arguments).allMatch(flag -> help.toString(UTF_8).contains(flag + "="));
+        }
         if (group.equals(SnapshotCommand.NAME) || group.equals(StatsCommand.NAME)) {
             if (arguments.size() == 1) {
                 return true;

@@ -1,0 +1,131 @@
+package io.metastore.server.backup;
+
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.metastore.server.data.Identity;
+import io.metastore.storage.bolt.BoltFile;
+import io.metastore.storage.cluster.Member;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Checks that etcd's database holds everything in its WAL, and derives the imported member's identity.
+ *
+ * <p>Entries past the stored commit index count too, because the leader may have committed them. Every committed entry is
+ * in a quorum's WALs, so a quorum of members that pass this check with equal data has all of them. The new cluster ID is a
+ * hash of that data: members that imported different data reject each other's connections.
+ */
+final class ImportCheck implements EtcdWal.Visitor {
+    static final String REMEDY = "If a quorum already serves on MetaStore, remove this member and add it again with an"
+            + " empty data directory. Otherwise roll back any imported member (replace its directory member by "
+            + EtcdImport.ORIGINAL + "), start etcd on all members, stop the clients, put one key, stop all members with"
+            + " SIGTERM, and retry; or restore one etcd snapshot on all members";
+    private static final String USE_SNAPSHOT = ": migrate with etcdctl snapshot save and metastore snapshot restore";
+    private static final long NONE = Long.MAX_VALUE;
+
+    // WAL record types.
+    private static final int METADATA = 1;
+    private static final int ENTRY = 2;
+    private static final int HARD_STATE = 3;
+    private static final int SNAPSHOT = 5;
+
+    private final EtcdDatabase database;
+    private final Set<Long> changedMembers = new HashSet<>();
+    private final NavigableMap<Long, ProtoFields> snapshots = new TreeMap<>();
+    private Identity original = new Identity(0, 0);
+    private long commitIndex;
+    private long firstUnapplied = NONE;
+    private boolean hasV2Keys;
+
+    record Result(Identity identity, List<Member> members) {}
+
+    private ImportCheck(EtcdDatabase database) {
+        this.database = database;
+    }
+
+    /** @throws IOException with the cause and a remedy, if the member cannot be imported */
+    static Result run(EtcdWal wal, BoltFile file, Path snapDir, Progress progress) throws IOException {
+        ImportCheck check = new ImportCheck(EtcdDatabase.scan(file, progress));
+        wal.read(check);
+        return check.finish(snapDir);
+    }
+
+    @Override
+    public void record(int type, ProtoFields data) throws IOException {
+        switch (type) {
+            case METADATA -> original = new Identity(/* clusterId= */ data.number(2), /* memberId= */ data.number(1));
+            case ENTRY -> append(EtcdEntry.of(data));
+            case HARD_STATE -> commitIndex = data.number(3);
+            case SNAPSHOT -> snapshots.put(data.number(1), data); // by index
+            default -> {} // a checksum
+        }
+    }
+
+    private void append(EtcdEntry entry) throws IOException {
+        if (entry.index() <= firstUnapplied) { // an entry replaces all earlier ones from its index on
+            firstUnapplied = entry.mayChange(database) ? entry.index() : NONE;
+        }
+        entry.changedMember().ifPresent(changedMembers::add);
+        hasV2Keys |= entry.writesV2Key();
+    }
+
+    private Result finish(Path snapDir) throws IOException {
+        // The stored commit index can lag behind the applied index.
+        Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(Math.max(commitIndex, database.appliedIndex()));
+        if (snapshot == null) {
+            throw new IOException("the WAL is incomplete, it has no snapshot record" + USE_SNAPSHOT);
+        }
+        long missing = snapshot.getKey() > database.appliedIndex() ? snapshot.getKey() : firstUnapplied;
+        if (missing != NONE) {
+            throw new IOException("the WAL has writes that the database may lack (entry " + missing + ", database at "
+                    + database.appliedIndex() + "). " + REMEDY);
+        }
+        List<Member> members = members(readSnapshot(snapshot.getValue(), snapDir));
+        if (hasV2Keys) {
+            throw new IOException("it has v2 keys, which MetaStore does not serve; to drop them" + USE_SNAPSHOT);
+        }
+        Hasher clusterId =
+                Hashing.sha256().newHasher().putLong(original.clusterId()).putLong(database.dataHash());
+        members.forEach(member -> clusterId.putBytes(member.toProto().toByteArray()));
+        return new Result(new Identity(clusterId.hash().asLong(), original.memberId()), members);
+    }
+
+    /** Returns the members at a walpb.Snapshot. etcd 3.4 stores them only in the snapshot file, beside the v2 keys. */
+    private Set<Long> readSnapshot(ProtoFields snapshot, Path snapDir) throws IOException {
+        long index = snapshot.number(1);
+        long term = snapshot.number(2);
+        ProtoFields confState = snapshot.message(3);
+        Path file = snapDir.resolve(String.format(Locale.ROOT, "%016x-%016x.snap", term, index));
+        if (Files.exists(file) || (index > 0 && confState.present().isEmpty())) {
+            ProtoFields raftSnapshot = ProtoFields.parse(ByteString.copyFrom(Files.readAllBytes(file)))
+                    .message(2);
+            hasV2Keys |= raftSnapshot.bytes(1).toStringUtf8().contains("\"Path\":\"/1/");
+            confState = raftSnapshot.message(2).message(1);
+        }
+        Set<Long> ids = new HashSet<>(confState.numbers(1)); // voters
+        ids.addAll(confState.numbers(2)); // learners
+        return ids;
+    }
+
+    /** Before etcd 3.6 the database's member list is not authoritative, and can be left over from a restored cluster. */
+    private List<Member> members(Set<Long> atSnapshot) throws IOException {
+        List<Member> members = database.members().values().stream()
+                .filter(member -> atSnapshot.contains(member.id()) || changedMembers.contains(member.id()))
+                .toList();
+        if (members.stream().noneMatch(member -> member.id() == original.memberId())
+                || !atSnapshot.stream().allMatch(id -> database.members().containsKey(id) || database.wasRemoved(id))) {
+            throw new IOException(
+                    "this member was removed, or the database's member list is incomplete" + USE_SNAPSHOT);
+        }
+        return members;
+    }
+}

@@ -1,0 +1,166 @@
+package io.metastore.server.backup;
+
+import io.metastore.api.EtcdException;
+import io.metastore.server.config.Subcommands;
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.bolt.BoltFile;
+import io.metastore.storage.engine.EngineConfig;
+import io.metastore.storage.engine.EngineException;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParseResult;
+
+/** Commands on the files of a stopped member: etcdutl's {@code defrag} and {@code hashkv}, and {@code check-import}. */
+public final class OfflineCommand {
+    /** The names of the commands. */
+    public static final Set<String> NAMES = Set.of("defrag", "hashkv", "check-import");
+
+    private static final Path ETCD_DATABASE = Path.of("member/snap/db");
+
+    private OfflineCommand() {}
+
+    /** Runs the command that the first argument names, and returns its exit code. */
+    public static int run(List<String> arguments, PrintStream out, PrintStream err) {
+        try {
+            ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
+            if (command == null) {
+                return 0;
+            }
+            switch (command.commandSpec().name()) {
+                case "defrag" -> withMember(dataDir(command), StateMachine::defragment);
+                case "hashkv" -> hashKv(command, out, Progress.onTerminal(err));
+                default -> checkImport(command, out);
+            }
+            return 0;
+        } catch (IOException failure) {
+            err.println("Error: " + DataDirectory.reasonOf(failure));
+        } catch (CommandLine.ParameterException
+                | StartException
+                | EngineException
+                | EtcdException
+                | UncheckedIOException failure) {
+            err.println("Error: " + failure.getMessage());
+        }
+        return 1;
+    }
+
+    private static Path dataDir(ParseResult command) {
+        return Path.of(command.matchedOptionValue("--data-dir", ""));
+    }
+
+    private static void checkImport(ParseResult command, PrintStream out) throws IOException {
+        Optional<Path> walDir = Optional.of(command.matchedOptionValue("--wal-dir", ""))
+                .filter(dir -> !dir.isEmpty())
+                .map(Path::of);
+        Identity identity = new EtcdImport(dataDir(command), walDir).check().identity();
+        out.println("ready to import as cluster " + Long.toHexString(identity.clusterId()));
+    }
+
+    private static void hashKv(ParseResult command, PrintStream out, Progress progress)
+            throws IOException, StartException {
+        StatusFormat format = StatusFormat.named(command.matchedOptionValue("--write-out", "simple"))
+                .orElseThrow(() -> new IOException("unsupported output format"));
+        long revision = command.matchedOptionValue("--rev", 0L);
+        Consumer<StateMachine> print = state -> out.print(format.print(state.hashKv(revision)));
+        Path path = Path.of(command.matchedPositionalValue(0, "")).toAbsolutePath();
+        if (Files.isDirectory(path)) {
+            withMember(path, print);
+        } else if (path.endsWith(ETCD_DATABASE) && !Files.exists(path)) { // as scripts written for etcd name it
+            withMember(path.resolve("../../..").normalize(), print);
+        } else {
+            withSnapshot(path, progress, print);
+        }
+    }
+
+    private static void withMember(Path dataDir, Consumer<StateMachine> action) throws IOException, StartException {
+        if (!DataDirectory.belongsToEtcd(dataDir) && !Files.exists(dataDir.resolve("member/state"))) {
+            throw new IOException("there is no member database in " + dataDir);
+        }
+        try (DataDirectory data = DataDirectory.open(dataDir)) {
+            Identity.read(data); // rejects an unsupported format
+            try (KvEngine engine = RocksEngine.open(data.state(), EngineConfig.DEFAULT)) {
+                withState(engine, action);
+                engine.flush();
+            }
+        }
+    }
+
+    private static void withSnapshot(Path snapshot, Progress progress, Consumer<StateMachine> action)
+            throws IOException {
+        Path scratch = Files.createTempDirectory("metastore-hashkv-");
+        try (BoltFile file = BoltFile.open(snapshot);
+                KvEngine engine = RocksEngine.open(scratch.resolve("state"), EngineConfig.DEFAULT)) {
+            progress.begin("reading", file.totalBytes());
+            StateMachine.restore(engine, file, List.of(), 0, 1, 1, progress::at);
+            progress.end();
+            withState(engine, action);
+        } finally {
+            StagedMember.delete(scratch);
+        }
+    }
+
+    private static void withState(KvEngine engine, Consumer<StateMachine> action) {
+        try (StateMachine state = StateMachine.open(
+                engine, MvccConfig.forHeap(Runtime.getRuntime().maxMemory()))) {
+            action.accept(state);
+        }
+    }
+
+    private static CommandSpec spec() {
+        CommandSpec root = CommandSpec.create().name("metastore");
+        add(root, "defrag", "Defragments the database of a stopped member.")
+                .addOption(option("--data-dir", "The member's data directory.")
+                        .required(true)
+                        .build());
+        add(root, "check-import", "Checks that the data directory of a stopped etcd can be imported.")
+                .addOption(option("--data-dir", "etcd's data directory.")
+                        .required(true)
+                        .build())
+                .addOption(option("--wal-dir", "etcd's WAL directory, if it has one.")
+                        .build());
+        add(root, "hashkv", "Prints the hash of the key history.")
+                .addOption(option("--rev", "Last revision to hash; default is the latest.")
+                        .type(Long.class)
+                        .build())
+                .addOption(option("--write-out", "Output format: simple, json, fields or table.")
+                        .names("--write-out", "-w")
+                        .build())
+                .addPositional(PositionalParamSpec.builder()
+                        .index("0")
+                        .arity("1")
+                        .required(true)
+                        .type(String.class)
+                        .paramLabel("<filename>")
+                        .description("A snapshot, or a stopped member's data directory.")
+                        .build());
+        return root;
+    }
+
+    private static CommandSpec add(CommandSpec root, String name, String description) {
+        CommandSpec command = CommandSpec.create().name(name).addOption(Subcommands.helpOption());
+        command.usageMessage().description(description);
+        root.addSubcommand(name, command);
+        return command;
+    }
+
+    private static OptionSpec.Builder option(String name, String description) {
+        return OptionSpec.builder(name).type(String.class).arity("1").description(description);
+    }
+}

@@ -1,0 +1,76 @@
+# shellcheck shell=bash
+# Sourced by test scripts. Runs them in a scratch directory and reports each step as a JUnit test case, which .ci/run counts.
+# The first failing command fails the current step and ends the script. PORT is the first of four loopback ports.
+set -euo pipefail
+root=$(realpath "$(dirname "$0")/..")
+suite=$(basename "$0")
+report=$root/metastore-server/target/script-reports/TEST-$suite.xml
+port=${PORT:-28300}
+work=$(mktemp -d)
+current=set_up
+export METASTORE_AUTO_TRAIN=0 no_proxy='*' NO_PROXY='*'
+
+record() {
+  echo "<testcase classname=\"$suite\" name=\"$current\">$1</testcase>" >>"$report"
+}
+
+finish() {
+  local status=$?
+  set +e
+  if [ "$status" != 0 ]; then
+    record '<failure/>'
+    tail -n 15 "$work"/*.log | cut -c1-400
+    echo "$suite: $current FAILED"
+  fi
+  echo '</testsuite>' >>"$report"
+  { jobs -pr | xargs -r kill -KILL; wait; } 2>/dev/null
+  rm -rf "$work"
+  exit "$status"
+}
+
+step() {
+  current=$1
+  "$1"
+  record ''
+  echo "$suite: $1 passed ($SECONDS s)"
+}
+
+eventually() {
+  local deadline=$((SECONDS + 90))
+  until "$@" >last-attempt.log 2>&1; do
+    [ "$SECONDS" -lt "$deadline" ] || return 1
+    sleep 0.5
+  done
+}
+
+# Usage: prints EXPECTED COMMAND...
+prints() {
+  local actual
+  actual=$("${@:2}") || return
+  [ "$actual" = "$1" ] || { echo "expected '$1', got '$actual'"; return 1; }
+}
+
+# Usage: fails_with TEXT COMMAND...
+fails_with() {
+  ! "${@:2}" >expected-failure.log 2>&1 && grep -q "$1" expected-failure.log
+}
+
+# Starts a command as a single member on loopback that serves clients over TLS. Sets member to its PID.
+start_member() {
+  local client=https://127.0.0.1:$port peer=http://127.0.0.1:$((port + 1))
+  "$@" --listen-client-urls="$client" --advertise-client-urls="$client" --listen-peer-urls="$peer" \
+    --initial-advertise-peer-urls="$peer" --initial-cluster="default=$peer" \
+    --listen-metrics-urls="http://127.0.0.1:$((port + 2))" >>member.log 2>&1 &
+  member=$!
+  eventually curl -fsS -m 10 "http://127.0.0.1:$((port + 2))/readyz"
+}
+
+kill_member() {
+  { kill -KILL "$member" && { wait "$member" || true; }; } 2>/dev/null
+}
+
+mkdir -p "$(dirname "$report")"
+echo "<testsuite name=\"$suite\">" >"$report"
+trap finish EXIT
+trap 'exit 1' INT TERM
+cd "$work"

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -18,10 +19,12 @@ import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -31,6 +34,8 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An open RocksDB and its native objects, which are freed in reverse order. The owner must prevent
@@ -47,6 +52,13 @@ final class RocksDatabase implements AutoCloseable {
     private static final double BUFFER_FILTER_SHARE = 0.02;
     /** So many deletions among twice as many neighbouring records of a file have it merged into those below. */
     private static final long DENSE_DELETIONS = 8192;
+
+    /** RocksDB's default: a compaction moves the live values out of the oldest quarter of the blob files. */
+    private static final double BLOB_AGE_CUTOFF = 0.25;
+    /** Blob files with a smaller share of dead values are not worth rewriting. */
+    private static final double MIN_BLOB_GARBAGE = 0.05;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RocksDatabase.class);
 
     private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
@@ -121,16 +133,55 @@ final class RocksDatabase implements AutoCloseable {
         return List.of(families);
     }
 
-    /** Merges the files of each bucket, gently. */
-    void compact() throws RocksDBException {
+    /**
+     * Drops deleted records and dead blobs, at a gentle I/O pace.
+     *
+     * @param freeBytes the free disk space
+     */
+    synchronized void compact(LongSupplier freeBytes) throws RocksDBException {
         try {
             pace(DiskPace.GENTLE);
             for (Bucket bucket : Bucket.values()) {
                 db.compactRange(family(bucket), null, null, compactions);
+                // RocksDB counts a blob as garbage only after a compaction has dropped its key.
+                collectBlobs(family(bucket), freeBytes.getAsLong());
             }
         } finally {
             pace(DiskPace.FULL);
         }
+    }
+
+    /** Copies the live values to new blob files, because a single live value keeps its whole file. */
+    private void collectBlobs(ColumnFamilyHandle family, long freeBytes) throws RocksDBException {
+        long total = db.getLongProperty(family, "rocksdb.live-blob-file-size");
+        long garbage = db.getLongProperty(family, "rocksdb.live-blob-file-garbage-size");
+        if (garbage <= total * MIN_BLOB_GARBAGE) {
+            return;
+        }
+        // A compaction that fills the disk stops the database, so leave a margin for concurrent writes.
+        long needed = (total - garbage + db.getLongProperty(family, "rocksdb.live-sst-files-size")) * 5 / 4;
+        if (needed > freeBytes) {
+            LOG.warn("not enough disk space to rewrite blob files neededBytes={} freeBytes={}", needed, freeBytes);
+            return;
+        }
+        BottommostLevelCompaction usual = compactions.bottommostLevelCompaction();
+        try {
+            setBlobAgeCutoff(family, 1);
+            compactions.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+            db.compactRange(family, null, null, compactions);
+        } finally {
+            compactions.setBottommostLevelCompaction(usual);
+            setBlobAgeCutoff(family, BLOB_AGE_CUTOFF);
+        }
+    }
+
+    /** The Java binding cannot set this for a single compaction. */
+    private void setBlobAgeCutoff(ColumnFamilyHandle family, double cutoff) throws RocksDBException {
+        db.setOptions(
+                family,
+                MutableColumnFamilyOptions.builder()
+                        .setBlobGarbageCollectionAgeCutoff(cutoff)
+                        .build());
     }
 
     private void pace(DiskPace pace) throws RocksDBException {

@@ -63,6 +63,11 @@ public final class RocksEngine implements KvEngine {
         }
     }
 
+    /** Whether RocksDB never changes a file of this name once it is written. */
+    public static boolean isImmutable(String fileName) {
+        return fileName.endsWith(".sst") || fileName.endsWith(".blob");
+    }
+
     @Override
     public byte @Nullable [] get(Bucket bucket, byte[] key) {
         guard.enter();
@@ -194,7 +199,7 @@ public final class RocksEngine implements KvEngine {
     public void compact() {
         guard.enter();
         try {
-            database.compact();
+            database.compact(directory.toFile()::getUsableSpace);
         } catch (RocksDBException failure) {
             throw failed("compact", failure);
         } finally {

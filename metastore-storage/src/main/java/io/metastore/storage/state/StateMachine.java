@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
@@ -245,6 +246,16 @@ public final class StateMachine implements AutoCloseable {
             defragmentations.decrementAndGet();
         }
         observer.defragmented(System.nanoTime() - start);
+    }
+
+    /** Like {@link #defragment}, but leaves {@link #dbSize} and the defragmentation metrics unchanged. */
+    public void compactFiles() {
+        engine.compact();
+    }
+
+    /** The total size of the engine's files; empty for the in-memory engine. */
+    public OptionalLong fileBytes() {
+        return engine.directory() == null ? OptionalLong.empty() : OptionalLong.of(engine.bytesUsed());
     }
 
     public boolean isDefragmenting() {

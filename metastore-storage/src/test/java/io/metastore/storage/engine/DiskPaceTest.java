@@ -19,7 +19,7 @@ class DiskPaceTest {
     @Test
     void isGentleForTheTimeOfADefragmentation() throws Exception {
         try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
-            database.compact();
+            database.compact(() -> Long.MAX_VALUE);
 
             assertWasGentleAndIsFull();
         }
@@ -29,7 +29,7 @@ class DiskPaceTest {
     void isFullAgainAfterOneThatFailed() throws Exception {
         try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
             database.compactions.setCanceled(true);
-            assertThatThrownBy(database::compact).isInstanceOf(RocksDBException.class);
+            assertThatThrownBy(() -> database.compact(() -> Long.MAX_VALUE)).isInstanceOf(RocksDBException.class);
 
             assertWasGentleAndIsFull();
         }

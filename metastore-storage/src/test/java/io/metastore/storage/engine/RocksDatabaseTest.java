@@ -5,12 +5,42 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 
 class RocksDatabaseTest {
+
+    @Test
+    void compactionCollectsDeadBlobsIfTheDiskHasSpaceForTheLiveOnes(@TempDir Path directory) throws RocksDBException {
+        byte[] value = new byte[32 << 10];
+        new Random(1).nextBytes(value);
+        try (RocksDatabase database = RocksDatabase.open(directory, new EngineConfig(64 << 20, 32 << 20, 4096, 2))) {
+            ColumnFamilyHandle history = database.family(Bucket.REV);
+            for (byte file = 0; file < 3; file++) {
+                for (byte i = 0; i < 20; i++) {
+                    database.db.put(history, database.writes, new byte[] {file, i}, value);
+                }
+                database.db.compactRange(history);
+                for (byte i = 1; i < 20; i++) {
+                    database.db.delete(history, database.writes, new byte[] {file, i});
+                }
+            }
+
+            database.compact(() -> 2L * value.length);
+            assertThat(database.db.getLongProperty(history, "rocksdb.total-blob-file-size"))
+                    .isGreaterThan(60L * value.length);
+
+            database.compact(() -> 5L * value.length);
+            assertThat(database.db.getLongProperty(history, "rocksdb.total-blob-file-size"))
+                    .isLessThan(4L * value.length);
+            for (byte file = 0; file < 3; file++) {
+                assertThat(database.db.get(history, new byte[] {file, 0})).isEqualTo(value);
+            }
+        }
+    }
 
     @Test
     void aShardOfTheCacheHasRoomForFiltersBesideWriteBuffers() {

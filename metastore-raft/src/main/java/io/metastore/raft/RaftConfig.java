@@ -77,7 +77,7 @@ public record RaftConfig(
                 Duration.ofSeconds(5),
                 100_000,
                 256L << 20,
-                64 << 20,
+                32 << 20,
                 64L << 20,
                 true,
                 InProcessNetwork.shared(),

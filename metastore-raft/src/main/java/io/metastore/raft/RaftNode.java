@@ -36,6 +36,7 @@ import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftGlobals;
 import io.metastore.raft.internal.workaround.JraftSignal;
+import io.metastore.raft.internal.workaround.LogTruncator;
 import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
@@ -50,13 +51,14 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One member of a Raft group: proposals, linearizable reads, snapshots and configuration changes. All methods may be
- * called from any thread; only {@link #start} and {@link #close} block.
+ * called from any thread; only {@link #start}, {@link #truncateLog} and {@link #close} block.
  */
 public final class RaftNode implements AutoCloseable {
 
@@ -90,6 +92,9 @@ public final class RaftNode implements AutoCloseable {
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
     private final SnapshotTrigger snapshots;
+    private final SnapshotFiles snapshotFiles;
+    private final SnapshotRateLimiter snapshotLimiter;
+    private final LogTruncator logTruncator;
     private final CommitIndexBroadcaster commitBroadcaster;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -180,15 +185,17 @@ public final class RaftNode implements AutoCloseable {
                 config.electionTimeout().toNanos());
         commitBroadcaster = new CommitIndexBroadcaster(rounds, threads.timer());
         progress.tell(commitBroadcaster::taken);
-        SnapshotRateLimiter snapshotLimiter =
-                new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
+        snapshotFiles = new SnapshotFiles(
+                Directories.snapshot(config.dir()), config.fsync(), machine, threads.snapshot(), fatal, observer);
+        logTruncator = new LogTruncator(node, segments, config.segmentBytes() / 2, this::isReplicated);
+        snapshotLimiter = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
         snapshotTaker = new SnapshotTaker(node, machine, nodeStatus, fatal);
         snapshots = new SnapshotTrigger(
                 threads.snapshot(),
                 snapshotTaker::take,
                 config.snapshotEveryEntries(),
                 config.snapshotEveryBytes(),
-                snapshotLimiter::isSending,
+                this::isFollowerRecovering,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
         peerRequests = new PeerRequests(
@@ -202,9 +209,7 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private void init() throws RaftStartException {
-        SnapshotFiles files = new SnapshotFiles(
-                Directories.snapshot(config.dir()), config.fsync(), machine, threads.snapshot(), fatal, observer);
-        ApplyLoop applyLoop = new ApplyLoop(machine, files, segments, config.memberId(), fatal, new Applied());
+        ApplyLoop applyLoop = new ApplyLoop(machine, snapshotFiles, segments, config.memberId(), fatal, new Applied());
         PeerCallMeter meter =
                 new PeerCallMeter(observer, config.heartbeatInterval().toNanos(), System::nanoTime);
         VoteStorage vote = new VoteStorage(Directories.meta(config.dir()), config.fsync(), fatal);
@@ -216,7 +221,12 @@ public final class RaftNode implements AutoCloseable {
         InstallSnapshotBackoff snapshotBackoff =
                 new InstallSnapshotBackoff(threads.timer(), () -> threads.onSnapshotThread(check));
         MemberNodeOptions options = JraftSettings.nodeOptions(
-                config, new JraftServices(logStorage, vote, files), applyLoop, progress, meter, snapshotBackoff);
+                config,
+                new JraftServices(logStorage, vote, snapshotFiles),
+                applyLoop,
+                progress,
+                meter,
+                snapshotBackoff);
         options.setAppendEntriesExecutors(threads.senders());
         boolean initialized;
         try {
@@ -303,6 +313,42 @@ public final class RaftNode implements AutoCloseable {
         return snapshots.request();
     }
 
+    /** The total size of the latest snapshot's files; 0 if there is none. */
+    public long snapshotBytes() {
+        return snapshotFiles.newestBytes();
+    }
+
+    /**
+     * Whether a follower is receiving a snapshot or the entries after it. Further snapshots would truncate those entries,
+     * and the follower would have to start over.
+     */
+    public boolean isFollowerRecovering() {
+        Leadership now = leadership();
+        return snapshotLimiter.isSending()
+                || (now.self() && progress.isAnyRecovering(snapshotFiles.newestIndex(), now.term(), this::isConnected));
+    }
+
+    private boolean isConnected(long member) {
+        return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint());
+    }
+
+    /**
+     * Frees the disk space of the entries that the latest snapshot covers, unless a reachable follower needs them.
+     * Blocks.
+     */
+    public void truncateLog() throws IOException, InterruptedException {
+        logTruncator.truncate(snapshotFiles.newestIndex());
+    }
+
+    private boolean isReplicated(long index) {
+        RaftMembers members = members();
+        return !leadership().self()
+                || (!isFollowerRecovering()
+                        && Stream.concat(members.voters().stream(), members.learners().stream())
+                                .filter(member -> member != config.memberId())
+                                .allMatch(member -> lastLogIndexOf(member).orElse(index) >= index));
+    }
+
     // ---- membership
 
     /** The latest configuration in the local log; empty until a joining member receives one. */
@@ -343,7 +389,7 @@ public final class RaftNode implements AutoCloseable {
      * receiving a snapshot because the entries it needs are compacted.
      */
     public OptionalLong lastLogIndexOf(long member) {
-        return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint())
+        return isConnected(member)
                 ? progress.lastLogIndex(member, nodeStatus.leadership().term())
                 : OptionalLong.empty();
     }

@@ -35,6 +35,14 @@ public interface ReplicatedStateMachine {
     default void prepareSave() {}
 
     /**
+     * Whether a saved file of this name keeps its content from one snapshot to the next, so that a follower which has it
+     * need not download it again. Called on any thread.
+     */
+    default boolean isImmutable(String fileName) {
+        return false;
+    }
+
+    /**
      * Saves the state into the empty directory {@code dir}. This blocks the apply thread, so slow work belongs in the
      * returned task. The caller fsyncs the files.
      */

@@ -31,7 +31,7 @@ final class SegmentSupply {
      * About as much as one snapshot frees: disk use never exceeds its previous level, and most segments need no zero
      * fill.
      */
-    private static final int MAX_FREE_FILES = 4;
+    private static final int MAX_FREE_FILES = 8;
 
     private final Path dir;
     private final Disk disk;
@@ -133,6 +133,16 @@ final class SegmentSupply {
         background.execute(() -> {
             dead.addAll(segments);
             dropDead();
+        });
+    }
+
+    /** Deletes the files kept for recycling, including those of all segments retired so far. */
+    Future<?> deleteFree() {
+        return background.submit(() -> {
+            while (!free.isEmpty()) {
+                Files.deleteIfExists(free.removeFirst());
+            }
+            return null;
         });
     }
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
@@ -392,6 +393,16 @@ public final class SegmentedLog implements AutoCloseable {
                 update(() -> index.truncatePrefix(firstKept));
             }
         });
+    }
+
+    /** Deletes, in the background, the files that truncations have kept for recycling. Any thread. */
+    public Future<?> deleteRecycledFiles() {
+        writing.lock(); // a truncation in progress has yet to retire its segments
+        try {
+            return supply.deleteFree();
+        } finally {
+            writing.unlock();
+        }
     }
 
     /** Drops entries above {@code lastKept}; the truncation is durable when this returns. */

@@ -475,7 +475,7 @@ public enum Flag {
             METASTORE,
             UINT,
             "snapshot-transfer-megabytes",
-            "64",
+            "512",
             "Rate limit in MiB per second for sending snapshots to peers; 0 is unlimited."),
     EVENT_LOOPS(METASTORE, UINT, "event-loops", "0", "Number of network threads; 0 means one per core."),
     GRPC_REFLECTION(METASTORE, BOOL, "enable-grpc-reflection", "false", "Serve gRPC server reflection."),

@@ -172,8 +172,8 @@ class ClusterIT {
         behind.kill();
         leaveFarBehind(leader);
         Path snapshots = behind.dataDir().resolve("member/raft/snapshot");
-        Path fetched = snapshots.resolve("temp");
-        Eventually.Condition whole = () -> !Files.exists(fetched) && bytesIn(snapshots) >= 8 << 20;
+        Path fetched = snapshots.resolveSibling("download");
+        Eventually.Condition whole = () -> !Files.exists(snapshots.resolve("temp")) && bytesIn(snapshots) >= 8 << 20;
 
         // On a busy machine a step may be over before it is seen.
         killWhen(behind, "a part has come", () -> whole.met() || bytesIn(fetched) > 0);

@@ -11,7 +11,6 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.metastore.raft.internal.snapshot.RemoteSnapshot;
-import io.metastore.raft.internal.snapshot.SnapshotFetch;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +58,7 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
             @Override
             public SnapshotCopier startToCopyFrom(String uri, SnapshotCopierOptions copy) {
                 var remote = new RemoteSnapshot(uri, copy.getRaftClientService(), raft.getMaxByteCountPerRpc());
-                return new SnapshotFetch(remote, this);
+                return snapshots.fetch(remote, this);
             }
         };
     }

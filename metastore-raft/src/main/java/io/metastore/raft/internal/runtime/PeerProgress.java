@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongPredicate;
 
 /** Tracks each follower's match index and the commit index that it was sent. Thread-safe. */
 public final class PeerProgress {
@@ -31,6 +32,9 @@ public final class PeerProgress {
     private final Set<Long> called = ConcurrentHashMap.newKeySet();
     /** Pending InstallSnapshot requests: a new one can start before the previous one is abandoned. */
     private final Map<Long, Integer> snapshots = new ConcurrentHashMap<>();
+
+    /** Members that were sent a snapshot. */
+    private final Set<Long> recovering = ConcurrentHashMap.newKeySet();
 
     private volatile Listener listener = (index, known) -> {};
 
@@ -75,6 +79,15 @@ public final class PeerProgress {
 
     public void snapshotSending(long member) {
         snapshots.merge(member, 1, Integer::sum);
+        recovering.add(member);
+    }
+
+    /** Whether a reachable follower is installing a snapshot, or has installed one and not yet reached {@code index}. */
+    public boolean isAnyRecovering(long index, long term, LongPredicate reachable) {
+        return recovering.stream()
+                .filter(reachable::test)
+                .anyMatch(member -> snapshots.containsKey(member)
+                        || lastLogIndex(member, term).orElse(index) < index);
     }
 
     public void snapshotSent(long member) {

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Locale;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -110,29 +111,43 @@ public final class RemoteSnapshot {
 
     private byte[] read(String name) throws IOException, UnavailableException, InterruptedException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        read(name, MAX_LIST_BYTES, bytes);
+        read(name, 0, MAX_LIST_BYTES, bytes);
         return bytes.toByteArray();
     }
 
-    /** Copies a file, durably. */
-    void copy(String name, SnapshotManifest.Content expected, Path target)
+    /** Downloads the part of a file that {@code target} lacks, verifies and fsyncs it. Returns the bytes reused. */
+    long copy(String name, SnapshotManifest.Content expected, Path target)
             throws IOException, UnavailableException, InterruptedException {
-        Files.createDirectories(target.getParent());
-        CRC32C crc = new CRC32C();
-        long length;
-        try (OutputStream file = new CheckedOutputStream(Files.newOutputStream(target), crc)) {
-            length = read(name, expected.length(), file);
-        }
-        if (!expected.equals(new SnapshotManifest.Content(length, (int) crc.getValue()))) {
-            throw new DamagedException("%s is damaged at the leader".formatted(name));
+        long reused = Files.exists(target) ? Files.size(target) : 0;
+        while (!complete(name, expected, target)) {
+            Files.delete(target);
+            // Only a download from the first byte proves that the leader's copy is the corrupt one.
+            if (reused == 0) {
+                throw new DamagedException("%s is damaged at the leader".formatted(name));
+            }
+            reused = 0;
         }
         Directories.force(target);
+        return reused;
+    }
+
+    /** Appends the missing bytes and returns whether the whole file is as expected. */
+    private boolean complete(String name, SnapshotManifest.Content expected, Path target)
+            throws IOException, UnavailableException, InterruptedException {
+        CRC32C crc = new CRC32C();
+        try (OutputStream file = Files.newOutputStream(target, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            long length = Files.copy(target, new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
+            if (length < expected.length()) {
+                length = read(name, length, expected.length(), new CheckedOutputStream(file, crc));
+            }
+            return expected.equals(new SnapshotManifest.Content(length, (int) crc.getValue()));
+        }
     }
 
     /** Returns the file length. */
-    private long read(String name, long maxBytes, OutputStream target)
+    private long read(String name, long from, long maxBytes, OutputStream target)
             throws IOException, UnavailableException, InterruptedException {
-        long offset = 0;
+        long offset = from;
         GetFileResponse part;
         do {
             part = part(name, offset);

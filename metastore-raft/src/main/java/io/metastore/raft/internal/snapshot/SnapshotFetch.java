@@ -10,7 +10,10 @@ import io.metastore.raft.internal.snapshot.RemoteSnapshot.UnavailableException;
 import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Downloads the leader's snapshot and keeps it once every file matches the manifest. The first failure aborts the
- * download and is reported to the leader, which sends a snapshot again.
+ * download and is reported to the leader, which sends a snapshot again; see {@link SnapshotDownloads}.
  */
 public final class SnapshotFetch extends SnapshotCopier {
 
@@ -27,10 +30,12 @@ public final class SnapshotFetch extends SnapshotCopier {
 
     private final RemoteSnapshot remote;
     private final SnapshotStorage storage;
+    private final SnapshotDownloads downloads;
     private final FutureTask<Boolean> work = new FutureTask<>(this::fetch, true);
     private volatile @Nullable SnapshotReader reader;
 
-    public SnapshotFetch(RemoteSnapshot remote, SnapshotStorage storage) {
+    SnapshotFetch(RemoteSnapshot remote, SnapshotStorage storage, SnapshotDownloads downloads) {
+        this.downloads = downloads;
         this.remote = remote;
         this.storage = storage;
     }
@@ -79,6 +84,7 @@ public final class SnapshotFetch extends SnapshotCopier {
             Thread.currentThread().interrupt();
             setError(RaftError.EINTR, "interrupted");
         } catch (IOException | RuntimeException e) {
+            downloads.discard(); // the disk may be full
             // This code makes jraft stop the node.
             setError(RaftError.EIO, "a snapshot cannot be written: %s", e);
         }
@@ -87,6 +93,14 @@ public final class SnapshotFetch extends SnapshotCopier {
     private void takeOver() throws IOException, UnavailableException, InterruptedException {
         SnapshotManifest manifest = remote.manifest();
         var meta = remote.meta(manifest);
+        Map<String, Path> files = downloads.prepare(manifest);
+        log.info("receiving snapshot index={} bytes={}", manifest.index(), manifest.bytes());
+        long reused = 0;
+        for (var file : files.entrySet()) {
+            var expected = Objects.requireNonNull(manifest.files().get(file.getKey()));
+            reused += remote.copy(file.getKey(), expected, file.getValue());
+        }
+        log.info("snapshot received index={} reusedBytes={}", manifest.index(), reused);
         SnapshotWriter writer = storage.create();
         if (writer == null) {
             throw new IOException("cannot create the snapshot directory");
@@ -97,12 +111,15 @@ public final class SnapshotFetch extends SnapshotCopier {
             writer.saveMeta(meta);
             manifest.write(snapshot);
             writer.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
-            for (var file : manifest.files().entrySet()) {
-                remote.copy(file.getKey(), file.getValue(), snapshot.resolve(file.getKey()));
+            for (var file : files.entrySet()) {
+                Path target = snapshot.resolve(file.getKey());
+                Files.createDirectories(target.getParent());
+                Files.move(file.getValue(), target);
                 writer.addFile(file.getKey());
             }
             Directories.forceAll(snapshot);
             writer.reset();
         }
+        downloads.discard();
     }
 }

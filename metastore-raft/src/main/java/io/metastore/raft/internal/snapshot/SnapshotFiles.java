@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.entity.LocalFileMetaOutter.LocalFileMeta;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.RaftOptions;
+import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
@@ -55,6 +56,9 @@ public final class SnapshotFiles {
     /** Metadata of the latest snapshot; null until one is saved or loaded. */
     private volatile @Nullable SnapshotMeta newestMeta;
 
+    private volatile long newestBytes;
+
+    private final SnapshotDownloads downloads;
     private final Object renewing = new Object();
 
     public SnapshotFiles(
@@ -70,6 +74,22 @@ public final class SnapshotFiles {
         this.executor = executor;
         this.fatal = fatal;
         this.observer = observer;
+        this.downloads = new SnapshotDownloads(root, machine::isImmutable);
+    }
+
+    /** The index of the latest snapshot; 0 if there is none. */
+    public long newestIndex() {
+        SnapshotMeta meta = newestMeta;
+        return meta == null ? 0 : meta.getLastIncludedIndex();
+    }
+
+    public long newestBytes() {
+        return newestBytes;
+    }
+
+    /** Prepares the download of the leader's snapshot into {@code storage}. */
+    public SnapshotFetch fetch(RemoteSnapshot remote, SnapshotStorage storage) {
+        return new SnapshotFetch(remote, storage, downloads);
     }
 
     /** The newest finished snapshot below {@code root}. */
@@ -112,10 +132,13 @@ public final class SnapshotFiles {
         try {
             work.finish();
             Map<String, SnapshotManifest.Content> files = writeDown(snapshot);
-            new SnapshotManifest(meta.getLastIncludedIndex(), meta.getLastIncludedTerm(), files).write(snapshot);
+            var manifest = new SnapshotManifest(meta.getLastIncludedIndex(), meta.getLastIncludedTerm(), files);
+            manifest.write(snapshot);
             writer.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
             files.keySet().forEach(writer::addFile);
             newestMeta = meta;
+            newestBytes = manifest.bytes();
+            downloads.discard(); // left by a transfer that the member no longer needed
             log.info("snapshot taken index={} files={}", meta.getLastIncludedIndex(), files.size());
             done.run(Status.OK());
             return true;
@@ -182,7 +205,7 @@ public final class SnapshotFiles {
         return known;
     }
 
-    private static Map<String, SnapshotManifest.Content> writtenDownIn(Path snapshot) {
+    static Map<String, SnapshotManifest.Content> writtenDownIn(Path snapshot) {
         try {
             return SnapshotManifest.read(snapshot).files();
         } catch (IOException damaged) {
@@ -220,6 +243,7 @@ public final class SnapshotFiles {
                 log.info("snapshot loaded index={} term={}", manifest.index(), manifest.term());
             }
             newestMeta = reader.load();
+            newestBytes = manifest.bytes();
             return true;
         } catch (Throwable failure) {
             fatal.report("a snapshot cannot be loaded", failure);

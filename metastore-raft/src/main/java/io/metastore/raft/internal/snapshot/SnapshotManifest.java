@@ -25,7 +25,7 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
     public static final String FILE_NAME = "manifest";
 
     private static final String FIRST_LINE = "metastore-snapshot 1";
-    private static final int READ_BYTES = 1 << 20;
+    private static final int READ_BYTES = 128 << 10;
 
     /** Length and CRC32C of a file. */
     public record Content(long length, int crc) {
@@ -34,7 +34,7 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
             CRC32C crc = new CRC32C();
             long length = 0;
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-                ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BYTES);
+                ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
                 while (channel.read(buffer.clear()) >= 0) {
                     length += buffer.flip().remaining();
                     crc.update(buffer);
@@ -52,6 +52,10 @@ public record SnapshotManifest(long index, long term, Map<String, Content> files
                 throw new IllegalArgumentException("a file outside of the snapshot: " + name);
             }
         }
+    }
+
+    long bytes() {
+        return files.values().stream().mapToLong(Content::length).sum();
     }
 
     public static List<Path> filesIn(Path snapshot, Path part) throws IOException {

@@ -1,0 +1,91 @@
+package io.metastore.raft.internal.snapshot;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the files of a snapshot transfer across failures and restarts, so that the next transfer resumes. Their content
+ * is untrusted until {@link RemoteSnapshot#copy} has verified it. jraft never runs two transfers, or a transfer and a
+ * save, concurrently.
+ */
+final class SnapshotDownloads {
+    private static final Logger log = LoggerFactory.getLogger(SnapshotDownloads.class);
+
+    private final Path snapshots;
+    private final Path directory;
+    private final Predicate<String> immutable;
+
+    SnapshotDownloads(Path snapshots, Predicate<String> immutable) {
+        this.snapshots = snapshots;
+        this.directory = snapshots.resolveSibling("download");
+        this.immutable = immutable;
+    }
+
+    /** Returns the download path for each file of the manifest, and deletes all other downloads. */
+    Map<String, Path> prepare(SnapshotManifest manifest) throws IOException {
+        Map<String, Path> paths = new TreeMap<>();
+        manifest.files().forEach((name, content) -> {
+            long version = immutable.test(name) ? 0 : manifest.index();
+            String identity = version + " " + content.length() + " " + content.crc() + " " + name;
+            paths.put(
+                    name,
+                    directory.resolve(UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8))
+                            .toString()));
+        });
+        Files.createDirectories(directory);
+        deleteExcept(Set.copyOf(paths.values()));
+        Optional<Path> local = SnapshotFiles.newest(snapshots);
+        if (local.isPresent()) {
+            SnapshotFiles.writtenDownIn(local.get()).forEach((name, content) -> {
+                Path path = paths.get(name);
+                if (path != null
+                        && immutable.test(name)
+                        && content.equals(manifest.files().get(name))) {
+                    link(path, local.get().resolve(name), content.length());
+                }
+            });
+        }
+        return paths;
+    }
+
+    /** Reuses a file that an earlier transfer installed. */
+    private static void link(Path download, Path installed, long length) {
+        try {
+            // A short file would be appended to, and the state may share it.
+            if (Files.notExists(download) && Files.size(installed) == length) {
+                Files.createLink(download, installed);
+            }
+        } catch (IOException | UnsupportedOperationException e) {
+            log.debug("cannot reuse {}, downloading it", installed, e);
+        }
+    }
+
+    void discard() {
+        try {
+            if (Files.exists(directory)) {
+                deleteExcept(Set.of());
+                Files.delete(directory);
+            }
+        } catch (IOException e) {
+            log.warn("cannot delete {}", directory, e);
+        }
+    }
+
+    private void deleteExcept(Set<Path> kept) throws IOException {
+        try (var files = Files.newDirectoryStream(directory, file -> !kept.contains(file))) {
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        }
+    }
+}

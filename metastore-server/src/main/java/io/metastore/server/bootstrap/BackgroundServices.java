@@ -9,6 +9,8 @@ import io.metastore.server.cluster.Membership;
 import io.metastore.server.cluster.MembershipKeeper;
 import io.metastore.server.cluster.SelfPromotion;
 import io.metastore.server.compaction.AutoCompactor;
+import io.metastore.server.compaction.Defragmenter;
+import io.metastore.server.compaction.SpaceReclaimer;
 import io.metastore.server.config.CorruptionChecks;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.corruption.CorruptionMonitor;
@@ -129,6 +131,11 @@ record BackgroundServices(
         if (!compactor.interval().isZero()) {
             threads.repeat(compactor.interval(), compactor::tick);
         }
+        SpaceReclaimer reclaimer = new SpaceReclaimer(
+                new Defragmenter(state, raft, replicator::submitNothing),
+                threads.pool("reclaim", 1, 1),
+                System::nanoTime);
+        threads.repeat(SpaceReclaimer.INTERVAL, reclaimer::tick);
         startCorruptionChecks(config, threads, replica, hashes);
     }
 

@@ -30,6 +30,7 @@ import io.metastore.api.rpc.StatusResponse;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.cluster.LeadershipTransfer;
+import io.metastore.server.compaction.Defragmenter;
 import io.metastore.server.config.Version;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.Credentials;
@@ -43,6 +44,7 @@ import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -201,9 +203,17 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     @Override
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> client) {
         runOn(defrag, client, () -> {
-            state.defragment();
-            client.onNext(DefragmentResponse.getDefaultInstance());
-            client.onCompleted();
+            try {
+                new Defragmenter(state, raft, replicator::submitNothing).defragment();
+                client.onNext(DefragmentResponse.getDefaultInstance());
+                client.onCompleted();
+            } catch (IOException failure) {
+                client.onError(
+                        Status.UNAVAILABLE.withDescription(failure.getMessage()).asRuntimeException());
+            } catch (InterruptedException stopping) {
+                Thread.currentThread().interrupt();
+                client.onError(EtcdError.STOPPED.status().asRuntimeException());
+            }
         });
     }
 

@@ -1,0 +1,73 @@
+package io.metastore.server.compaction;
+
+import io.metastore.raft.RaftNode;
+import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Frees the disk space of compacted history. It is held in three places: the state's files, the Raft snapshot, which
+ * hard-links those files, and the Raft log. The methods block.
+ */
+public final class Defragmenter implements SpaceReclaimer.Store {
+    private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(10);
+    private static final long POLL_MILLIS = 5;
+
+    private final StateMachine state;
+    private final RaftNode raft;
+    private final Runnable proposeEmptyEntry;
+
+    public Defragmenter(StateMachine state, RaftNode raft, Runnable proposeEmptyEntry) {
+        this.state = state;
+        this.raft = raft;
+        this.proposeEmptyEntry = proposeEmptyEntry;
+    }
+
+    /** Frees as much space as possible, and resets the size that counts against the quota. */
+    public void defragment() throws IOException, InterruptedException {
+        raft.truncateLog(); // rewriting files needs free space
+        state.defragment();
+        replaceSnapshot();
+        raft.truncateLog();
+    }
+
+    @Override
+    public void reclaim() throws IOException, InterruptedException {
+        state.compactFiles();
+        replaceSnapshot();
+    }
+
+    private void replaceSnapshot() throws IOException, InterruptedException {
+        // jraft takes no second snapshot at the same index. Without a quorum, an up-to-date snapshot therefore stays.
+        long applied = raft.appliedIndex();
+        long start = System.nanoTime();
+        proposeEmptyEntry.run();
+        while (raft.appliedIndex() == applied && System.nanoTime() - start < ENTRY_TIMEOUT.toNanos()) {
+            Thread.sleep(POLL_MILLIS);
+        }
+        try {
+            raft.snapshotNow().get(SNAPSHOT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(
+                    "cannot replace the Raft snapshot: " + Objects.requireNonNullElse(e.getCause(), e), e);
+        }
+    }
+
+    @Override
+    public SpaceReclaimer.Usage usage() {
+        OptionalLong files = state.fileBytes();
+        return new SpaceReclaimer.Usage(
+                files.isPresent() ? Math.max(files.getAsLong(), raft.snapshotBytes()) : 0, state.dbSizeInUse());
+    }
+
+    @Override
+    public boolean isBusy() {
+        return state.isDefragmenting() || raft.isFollowerRecovering();
+    }
+}

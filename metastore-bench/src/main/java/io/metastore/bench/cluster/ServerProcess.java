@@ -2,6 +2,7 @@ package io.metastore.bench.cluster;
 
 import io.metastore.bench.client.http2.Access;
 import io.metastore.bench.client.http2.Endpoint;
+import io.metastore.bench.measure.DirectorySize;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -140,6 +141,11 @@ public final class ServerProcess implements AutoCloseable {
 
     MemberConfig config() {
         return config;
+    }
+
+    /** The size of the data directory, counting hard links once. */
+    public long dataBytes() {
+        return DirectorySize.of(dir.resolve("data"));
     }
 
     public Endpoint endpoint() {

@@ -91,6 +91,9 @@ public final class CompareCommand implements Callable<Integer> {
                 new FailoverRows(),
                 new LeaseExpiryRows(),
                 new InstallRows(),
+                new FootprintRows(),
+                new ColdStartRows(),
+                new ChurnRows(),
                 new SnapshotRows(),
                 new DefragRows()));
         return groups;

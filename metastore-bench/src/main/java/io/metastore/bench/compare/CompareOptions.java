@@ -84,7 +84,8 @@ final class CompareOptions {
     @Option(
             names = "--data-scale",
             defaultValue = "1",
-            description = "multiplies the data and history of the app and sweep rows (${DEFAULT-VALUE})")
+            description =
+                    "multiplies the data and history of the app, sweep, footprint, cold and install rows (${DEFAULT-VALUE})")
     double dataScale;
 
     @Option(
@@ -132,6 +133,17 @@ final class CompareOptions {
             defaultValue = "5",
             description = "data size for defrag-5g, half of it overwritten (${DEFAULT-VALUE})")
     double defragGigabytes;
+
+    @Option(
+            names = "--churn-seconds",
+            defaultValue = "1200",
+            description = "duration of the disk-churn row (${DEFAULT-VALUE})")
+    int churnSeconds;
+
+    /** Applies {@code --data-scale} to a count. */
+    int scaled(int count) {
+        return (int) Math.max(1, count * dataScale);
+    }
 
     int snapshotKeys(int valueBytes) {
         return keys(snapshotGigabytes, valueBytes);
@@ -186,6 +198,7 @@ final class CompareOptions {
         checkRange("--lead-seconds", leadSeconds, 0, 3_600);
         checkRange("--warmup-seconds", warmupSeconds, 0, 3_600);
         checkRange("--data-scale", dataScale, 0.001, 100);
+        checkRange("--churn-seconds", churnSeconds, 1, 86_400);
         checkRange("--connections", connections, 1, 1_000);
         checkGigabytes(snapshotGigabytes);
         checkGigabytes(defragGigabytes);

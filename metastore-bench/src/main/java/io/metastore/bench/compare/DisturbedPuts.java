@@ -48,6 +48,10 @@ final class DisturbedPuts {
         }
     }
 
+    double medianSeconds() {
+        return Spread.of(seconds).median();
+    }
+
     private static MeasureRow row(String id, String what, List<Double> etcd, List<Double> ours, @Nullable Goal goal) {
         return new MeasureRow(id, what, Spread.of(etcd), Spread.of(ours), goal);
     }

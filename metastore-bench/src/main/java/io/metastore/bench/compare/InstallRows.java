@@ -10,6 +10,7 @@ import io.metastore.bench.driver.Pause;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
 import io.metastore.bench.load.Loads;
+import io.metastore.bench.scenario.Goal;
 import io.metastore.bench.scenario.Timing;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.Set;
 /** Installs a 1 GB snapshot on a fourth member, under concurrent puts. */
 final class InstallRows implements RowGroup {
     private static final String ID = "three-install-1g";
-    private static final KeySpace KEYS = new KeySpace("bench/key/", 1_000_000);
+    private static final int KEYS = 1_000_000;
     private static final int VALUE_BYTES = 1_000;
     private static final int IN_FLIGHT = 32;
     private static final Duration IDLE = Duration.ofSeconds(10);
@@ -38,14 +39,21 @@ final class InstallRows implements RowGroup {
         DisturbedPuts etcd = measure(launcher, options, launcher.programs().get(0));
         launcher.stopAll();
         DisturbedPuts ours = measure(launcher, options, launcher.programs().get(1));
-        DisturbedPuts.report(report, ID, "start of the new member to its ready line, s", null, etcd, ours);
+        DisturbedPuts.report(
+                report,
+                ID,
+                "start of the new member to its ready line, s",
+                Goal.atMost(etcd.medianSeconds()),
+                etcd,
+                ours);
     }
 
     private static DisturbedPuts measure(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
         Cluster cluster = launcher.startCluster(program, 3);
         DisturbedPuts seen = new DisturbedPuts();
         ServerProcess leader = launcher.leaderOf(cluster);
-        Loads loads = launcher.loads(cluster, List.of(leader), KEYS, VALUE_BYTES);
+        Loads loads =
+                launcher.loads(cluster, List.of(leader), new KeySpace("bench/key/", options.scaled(KEYS)), VALUE_BYTES);
         // Small transactions create enough entries for etcd to truncate its log too.
         loads.fill(20, 16, Duration.ofMinutes(30)).orThrow();
         loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))

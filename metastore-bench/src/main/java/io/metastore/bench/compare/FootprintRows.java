@@ -1,0 +1,173 @@
+package io.metastore.bench.compare;
+
+import io.metastore.bench.client.Request;
+import io.metastore.bench.client.ResponseCheck;
+import io.metastore.bench.cluster.ServerLauncher;
+import io.metastore.bench.cluster.ServerProcess;
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.driver.Call;
+import io.metastore.bench.driver.Pause;
+import io.metastore.bench.driver.Window;
+import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.load.Loads;
+import io.metastore.bench.measure.ProcessUsage;
+import io.metastore.bench.measure.Spread;
+import io.metastore.bench.scenario.Goal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/** The memory and disk use of a single member with little data. Each row starts new servers. */
+final class FootprintRows implements RowGroup {
+    private static final String IDLE = "footprint/idle";
+    private static final String PUTS = "footprint/puts";
+    private static final String AFTER_LOAD = "footprint/after-load";
+    private static final String LISTS = "footprint/lists";
+    private static final String DISK = "footprint/disk";
+
+    private static final double MIB = 1 << 20;
+    private static final int BUDGET_MIB = 256;
+    private static final int LIST_COUNT = 5;
+    private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    @Override
+    public List<String> ids() {
+        return List.of(IDLE, PUTS, AFTER_LOAD, LISTS, DISK);
+    }
+
+    @Override
+    public void run(ServerLauncher launcher, CompareOptions options, Set<String> chosen, Report report) {
+        Run run = new Run(launcher, options, report);
+        Map<String, Runnable> rows = Map.of(
+                IDLE, run::idle, PUTS, run::puts, AFTER_LOAD, run::afterLoad, LISTS, run::lists, DISK, run::disk);
+        for (String id : ids().stream().filter(chosen::contains).toList()) {
+            try {
+                Objects.requireNonNull(rows.get(id)).run();
+            } catch (IllegalStateException e) {
+                report.fail(id, e);
+            }
+            launcher.stopAll();
+        }
+    }
+
+    private record Lists(double peakMebibytes, long answered) {}
+
+    private record Run(ServerLauncher launcher, CompareOptions options, Report report) {
+        void idle() {
+            List<ServerProcess> servers = start();
+            Pause.millis(options.scaled(5_000));
+            add(IDLE, "idle RSS, MiB", Goal.atMost(150), servers, Run::resident);
+        }
+
+        void puts() {
+            int puts = options.scaled(60_000);
+            add(PUTS, "RSS after " + puts + " puts, MiB", Goal.atMost(260), start(), server -> {
+                overwrite(launcher.loads(server, KEYS, 256), puts, 100);
+                return resident(server);
+            });
+        }
+
+        void afterLoad() {
+            int restMillis = options.scaled(60_000);
+            // The first server rests while the second is under load.
+            List<CompletableFuture<Double>> rested = new ArrayList<>();
+            for (ServerProcess server : start()) {
+                Loads loads = launcher.loads(server, KEYS, 1_000);
+                overwrite(loads, options.scaled(200_000), 500);
+                Window reads = new Window(16, Duration.ZERO, Duration.ofMillis(options.scaled(5_000)));
+                loads.fill(100, 4, TIMEOUT).orThrow();
+                loads.range(1_000, reads).orThrow();
+                loads.compact(TIMEOUT).orThrow();
+                rested.add(CompletableFuture.supplyAsync(
+                        () -> resident(server), CompletableFuture.delayedExecutor(restMillis, TimeUnit.MILLISECONDS)));
+            }
+            add(
+                    AFTER_LOAD,
+                    "RSS " + restMillis / 1_000 + " s after heavy load, MiB",
+                    Goal.atMost(300),
+                    rested,
+                    Run::join);
+        }
+
+        void lists() {
+            List<Lists> results = List.of(
+                    list(launcher.programs().get(0)),
+                    list(launcher.programs().get(1).with("--memory-budget=" + (BUDGET_MIB << 20))));
+            add(LISTS, "peak anonymous memory, MiB", Goal.atMost(BUDGET_MIB), results, Lists::peakMebibytes);
+            add(LISTS, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::answered);
+        }
+
+        private Lists list(ServerProgram program) {
+            ServerProcess server = launcher.startFresh(program);
+            Loads loads = launcher.loads(server, new KeySpace("bench/key/", options.scaled(3_000)), 10_000);
+            CompletableFuture<Long> answered = CompletableFuture.supplyAsync(() -> {
+                loads.fill(1, 20, TIMEOUT).orThrow();
+                long bytes = (long) loads.keys().count() * loads.values().valueBytes();
+                Call list = Call.of(loads.keys().all(), ResponseCheck.minBytes(bytes));
+                return IntStream.range(0, LIST_COUNT)
+                        .filter(i ->
+                                loads.driver().runOnce("list", TIMEOUT, list).errors() == 0)
+                        .count();
+            });
+            long peak = 0;
+            do {
+                Pause.millis(10);
+                peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousBytes());
+            } while (!answered.isDone());
+            return new Lists(peak / MIB, join(answered));
+        }
+
+        void disk() {
+            add(DISK, "disk after churn, compaction and defragmentation, MiB", Goal.atMost(200), start(), server -> {
+                Loads loads = ChurnRows.loads(launcher, server);
+                for (int round = 0; round < options.scaled(24); round++) {
+                    ChurnRows.churn(loads, round, 80);
+                }
+                loads.compact(TIMEOUT).orThrow();
+                loads.defragment(TIMEOUT).orThrow();
+                return server.dataBytes() / MIB;
+            });
+        }
+
+        private List<ServerProcess> start() {
+            return launcher.programs().stream().map(launcher::startFresh).toList();
+        }
+
+        private <T> void add(String id, String what, Goal goal, List<T> sides, ToDoubleFunction<T> measure) {
+            double[] values = sides.stream().mapToDouble(measure).toArray();
+            report.add(new MeasureRow(id, what, Spread.of(values[0]), Spread.of(values[1]), goal));
+        }
+
+        private static void overwrite(Loads loads, int puts, int inFlight) {
+            loads.write(
+                            puts,
+                            1,
+                            inFlight,
+                            TIMEOUT,
+                            i -> Request.put(
+                                    KEYS.key(i % KEYS.count()), loads.values().random()))
+                    .orThrow();
+        }
+
+        private static double resident(ServerProcess server) {
+            return ProcessUsage.memory(server.pid()).residentBytes() / MIB;
+        }
+
+        private static <T> T join(CompletableFuture<T> result) {
+            try {
+                return result.join();
+            } catch (CompletionException e) {
+                throw new IllegalStateException(e.getMessage(), e);
+            }
+        }
+    }
+}

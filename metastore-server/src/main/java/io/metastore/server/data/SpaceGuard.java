@@ -1,7 +1,9 @@
 package io.metastore.server.data;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +41,7 @@ public final class SpaceGuard {
     public static SpaceGuard of(Path... directories) throws IOException {
         List<Place> places = new ArrayList<>();
         for (Path directory : directories) {
-            long total = Files.getFileStore(directory).getTotalSpace();
+            long total = existing(directory).getTotalSpace();
             long least = Math.max(LEAST_FREE_BYTES, total / 100 * LEAST_FREE_PERCENT);
             places.add(new Place(directory, Math.min(least, total / 8)));
         }
@@ -66,10 +68,18 @@ public final class SpaceGuard {
         }
     }
 
+    /** File works without /proc, unlike FileStore, but reports no space for a missing directory. */
+    private static File existing(Path directory) throws IOException {
+        if (!Files.exists(directory)) {
+            throw new NoSuchFileException(directory.toString());
+        }
+        return directory.toFile();
+    }
+
     /** Null if there is room everywhere. */
     private @Nullable Shortage shortage() throws IOException {
         for (Place place : watched) {
-            long free = Files.getFileStore(place.directory()).getUsableSpace();
+            long free = existing(place.directory()).getUsableSpace();
             if (free < place.leastFreeBytes()) {
                 return new Shortage(place, free);
             }

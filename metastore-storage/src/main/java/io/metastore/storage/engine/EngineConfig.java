@@ -11,6 +11,11 @@ import java.util.Locale;
 public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobBytes, int backgroundJobs) {
 
     private static final long MEBIBYTE = 1 << 20;
+    /**
+     * Blob files spare compaction the rewriting of large values, but are several times slower to read than table files:
+     * verifying their CRC-32C takes most of the time.
+     */
+    private static final int BLOB_BYTES = 128 << 10;
 
     public static final EngineConfig DEFAULT = ofNativeBytes(256 * MEBIBYTE);
 
@@ -36,6 +41,6 @@ public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobByte
     /** Splits a budget: half for writes, at most 256 MiB; the rest for reads. */
     public static EngineConfig ofNativeBytes(long nativeBytes) {
         long writeBuffers = Math.min(Math.max(nativeBytes / 2, MEBIBYTE), 256 * MEBIBYTE);
-        return new EngineConfig(nativeBytes, writeBuffers, 4096, 2);
+        return new EngineConfig(nativeBytes, writeBuffers, BLOB_BYTES, 2);
     }
 }

@@ -17,10 +17,20 @@ public interface EngineReader {
      */
     Cursor cursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to);
 
-    /** Looks up several keys, which may be faster than one by one. The result has null for each missing key. */
-    default List<byte @Nullable []> getAll(Bucket bucket, List<byte[]> keys) {
+    /**
+     * Looks up several keys, which may be faster than one by one.
+     *
+     * @param fillCache whether the engine should cache the blocks that it reads
+     * @return the values in the order of the keys, with null for each missing key
+     */
+    default List<byte @Nullable []> getAll(Bucket bucket, List<byte[]> keys, boolean fillCache) {
         List<byte @Nullable []> values = new ArrayList<>(keys.size());
         keys.forEach(key -> values.add(get(bucket, key)));
         return values;
+    }
+
+    /** Like {@link #cursor}, for a long scan: reads ahead and does not fill the engine's cache. */
+    default Cursor bulkCursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
+        return cursor(bucket, from, to);
     }
 }

@@ -64,6 +64,7 @@ final class RocksDatabase implements AutoCloseable {
     private final ColumnFamilyHandle[] families = new ColumnFamilyHandle[Bucket.maxId() + 1];
     final RocksDB db;
     final ReadOptions reads;
+    final ReadOptions uncachedReads;
     final WriteOptions writes;
     /** Of compactions that somebody asked for; whoever wants to close the database cancels them. */
     final CompactRangeOptions compactions;
@@ -90,6 +91,7 @@ final class RocksDatabase implements AutoCloseable {
                 }
             }
             reads = own(new ReadOptions());
+            uncachedReads = own(new ReadOptions().setFillCache(false));
             writes = own(new WriteOptions().setDisableWAL(true));
             // A compaction that began without this flag would not look at it later.
             compactions = own(new CompactRangeOptions().setCanceled(false));

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.FlushOptions;
@@ -82,15 +83,17 @@ public final class RocksEngine implements KvEngine {
     }
 
     @Override
-    public List<byte @Nullable []> getAll(Bucket bucket, List<byte[]> keys) {
+    public List<byte @Nullable []> getAll(Bucket bucket, List<byte[]> keys, boolean fillCache) {
         if (keys.size() < 2) {
-            return KvEngine.super.getAll(bucket, keys);
+            return KvEngine.super.getAll(bucket, keys, fillCache);
         }
         guard.enter();
         try {
             RocksDatabase open = database;
-            List<byte @Nullable []> values =
-                    open.db.multiGetAsList(open.reads, Collections.nCopies(keys.size(), open.family(bucket)), keys);
+            List<byte @Nullable []> values = open.db.multiGetAsList(
+                    fillCache ? open.reads : open.uncachedReads,
+                    Collections.nCopies(keys.size(), open.family(bucket)),
+                    keys);
             for (int i = 0; i < keys.size(); i++) {
                 if (values.get(i) == null) {
                     // The Java binding of MultiGet also returns null for a failed read. Get throws the error.
@@ -107,12 +110,19 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public Cursor cursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
-        return open(bucket, from, to, false);
+        return open(bucket, from, to, false, ReadOptions::new);
+    }
+
+    @Override
+    public Cursor bulkCursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
+        return open(bucket, from, to, false, () -> new ReadOptions()
+                .setFillCache(false)
+                .setReadaheadSize(RocksSnapshot.READAHEAD_BYTES));
     }
 
     @Override
     public Cursor reverseCursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
-        return open(bucket, from, to, true);
+        return open(bucket, from, to, true, ReadOptions::new);
     }
 
     @Override
@@ -288,10 +298,15 @@ public final class RocksEngine implements KvEngine {
         database.close();
     }
 
-    private Cursor open(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to, boolean reverse) {
+    private Cursor open(
+            Bucket bucket,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            boolean reverse,
+            Supplier<ReadOptions> options) {
         guard.enter();
         try {
-            return new RocksCursor(this, database, bucket, from, to, reverse, new ReadOptions());
+            return new RocksCursor(this, database, bucket, from, to, reverse, options.get());
         } catch (RuntimeException | Error failure) {
             guard.exit();
             throw failure;

@@ -14,7 +14,7 @@ final class RocksSnapshot implements EngineSnapshot {
     /**
      * Snapshot scans are long, and one read of several blocks is cheaper than one per block.
      */
-    private static final int READAHEAD_BYTES = 128 << 10;
+    static final int READAHEAD_BYTES = 128 << 10;
 
     private final RocksEngine engine;
     private final RocksDatabase database;

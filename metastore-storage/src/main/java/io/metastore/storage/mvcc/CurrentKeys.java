@@ -135,6 +135,16 @@ final class CurrentKeys {
                 reverse ? engine.reverseCursor(Bucket.KV, from, to) : engine.cursor(Bucket.KV, from, to), history);
     }
 
+    /** An ascending scan of many records that are unlikely to be read again soon. */
+    Scan bulkScan(KeyRange range) {
+        return new Scan(
+                engine.bulkCursor(
+                        Bucket.KV,
+                        range.start().bytes(),
+                        range.end() == null ? null : range.end().bytes()),
+                history);
+    }
+
     /**
      * A cursor over newest records. Not thread-safe.
      */

@@ -81,10 +81,10 @@ final class History {
     }
 
     /** The stored records at the given revisions, with null for each erased one. */
-    List<byte @Nullable []> readAll(List<Revision> revisions) {
+    List<byte @Nullable []> readAll(List<Revision> revisions, boolean fillCache) {
         List<byte[]> keys = new ArrayList<>(revisions.size());
         revisions.forEach(revision -> keys.add(key(revision.main(), revision.sub())));
-        return engine.getAll(Bucket.REV, keys);
+        return engine.getAll(Bucket.REV, keys, fillCache);
     }
 
     private static Head decode(Key key, byte[] stored) {

@@ -11,6 +11,9 @@ final class IndexCursor {
     /** Bounds the time of a read that may not wait. */
     private static final int MAX_NON_BLOCKING_PAGES = 4;
 
+    private static final int MIN_STREAMED_KEYS = 256;
+    private static final int MAX_STREAMED_PAGE_KEYS = 2048;
+
     private final MvccStore store;
     private final boolean reverse;
     private final long revision;
@@ -19,6 +22,7 @@ final class IndexCursor {
     private List<Head> records = List.of();
     private int position;
     private int pagesRead;
+    private long keysToStream;
     private boolean changed;
 
     /** @param revision a published revision */
@@ -28,6 +32,12 @@ final class IndexCursor {
         this.reverse = reverse;
         this.revision = revision;
         this.mayWait = mayWait;
+    }
+
+    /** Reads the next {@code keys} keys of an ascending cursor without adding them to the index, if they are many. */
+    IndexCursor streaming(long keys) {
+        keysToStream = keys < MIN_STREAMED_KEYS ? 0 : keys;
+        return this;
     }
 
     /** The next record, or null at the end. It may be newer than the revision. */
@@ -66,9 +76,10 @@ final class IndexCursor {
             if (!mayWait) {
                 throw WouldBlockException.INSTANCE;
             }
-            page = index.load(range, reverse, revision);
+            page = load(index, range);
         }
         records = page.records(range, revision);
+        keysToStream -= records.size();
         changed = page.lastChange > revision;
         position = 0;
         pagesRead++;
@@ -89,5 +100,16 @@ final class IndexCursor {
     /** Whether a record of the current page may be newer than the revision. */
     boolean pageChanged() {
         return changed;
+    }
+
+    private IndexPage load(KeyIndex index, KeyRange range) {
+        if (keysToStream <= 0) {
+            return index.load(range, reverse, revision);
+        }
+        IndexPage page = index.readOnce(range, revision, (int) Math.min(keysToStream, MAX_STREAMED_PAGE_KEYS));
+        if (page.omitted > page.size()) {
+            keysToStream = 0; // Mostly tombstones, which the index spares the next reader.
+        }
+        return page;
     }
 }

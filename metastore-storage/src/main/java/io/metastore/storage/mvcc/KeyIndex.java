@@ -31,6 +31,8 @@ final class KeyIndex {
     private static final int MAX_WRITES_PER_RECORD = 3;
     /** A load that falls further behind the apply thread is not installed. */
     private static final int MAX_MISSED_CHANGES = 4096;
+    /** A full index admits one in this many pages, so that a scan larger than the index does not flush it. */
+    private static final int ADMISSION_INTERVAL = 8;
 
     /** A page being read from the engine, and the changes applied in the meantime. */
     private static final class Load {
@@ -106,7 +108,7 @@ final class KeyIndex {
         }
         IndexPage page = null;
         try {
-            page = scan(load.range, reverse, revision);
+            page = read(keys.scan(load.range, reverse), load.range, reverse, revision, pageKeys);
             return page;
         } finally {
             finish(load, page, revision);
@@ -150,15 +152,20 @@ final class KeyIndex {
         }
     }
 
-    private IndexPage scan(KeyRange range, boolean reverse, long revision) {
+    /** Reads a page of up to {@code maxKeys} keys at the start of the range without caching anything. */
+    IndexPage readOnce(KeyRange range, long revision, int maxKeys) {
+        return read(keys.bulkScan(range), range, false, revision, maxKeys);
+    }
+
+    private IndexPage read(CurrentKeys.Scan scan, KeyRange range, boolean reverse, long revision, int maxKeys) {
         List<Head> live = new ArrayList<>();
         List<Head> deleted = new ArrayList<>();
         KeyRange covered = range;
         long floor = 0;
         int omitted = 0;
-        try (CurrentKeys.Scan scan = keys.scan(range, reverse)) {
+        try (scan) {
             while (scan.next()) {
-                if (live.size() + deleted.size() == pageKeys || omitted == SCAN_FACTOR * pageKeys) {
+                if (live.size() + deleted.size() == maxKeys || omitted == SCAN_FACTOR * pageKeys) {
                     covered = reverse
                             ? new KeyRange(scan.key().successor(), range.end())
                             : new KeyRange(range.start(), scan.key());
@@ -207,11 +214,9 @@ final class KeyIndex {
         }
     }
 
-    /** A full index resists scans as {@link ClockCache} does, but always takes a page that was mostly garbage. */
+    /** A page that was mostly garbage is always worth keeping. */
     private boolean admits(IndexPage page) {
-        return bytes + page.bytes() <= maxBytes
-                || page.omitted >= page.size()
-                || ++offers % ClockCache.ADMISSION_INTERVAL == 0;
+        return bytes + page.bytes() <= maxBytes || page.omitted >= page.size() || ++offers % ADMISSION_INTERVAL == 0;
     }
 
     private void recordForLoads(Head head) {

@@ -23,10 +23,7 @@ public record MvccConfig(
         long hashedRecords,
         int maxWholeBytes) {
 
-    /**
-     * From this size the engine stores values in blob files, so a range reads each separately
-     * anyway.
-     */
+    /** Above this size, writing a value twice costs more than a second lookup per read. */
     static final int MAX_WHOLE_BYTES = 4 << 10;
 
     private static final long MAX_CACHE_BYTES = 192L << 20;

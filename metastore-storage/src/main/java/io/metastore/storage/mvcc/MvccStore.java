@@ -155,7 +155,11 @@ public final class MvccStore implements AutoCloseable {
         if (query.revision() <= 0) {
             throw new IllegalArgumentException("pages are read at a pinned revision: " + query);
         }
-        return readAt(query.revision(), view -> new RangeReader(query, view, 0, maxBytes).readPage(from, maxKeys));
+        KeyRange rest = new KeyRange(from, query.range().end());
+        return readAt(query.revision(), view -> {
+            HeadSource.Heads heads = query.keysOnly() ? view.heads(rest, false) : view.stream(rest, maxKeys + 1L);
+            return new RangeReader(query, view, 0, maxBytes).readPage(heads, maxKeys);
+        });
     }
 
     /**

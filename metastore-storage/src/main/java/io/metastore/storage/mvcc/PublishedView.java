@@ -90,7 +90,15 @@ final class PublishedView implements ReadView, HeadSource {
 
     @Override
     public Heads heads(KeyRange range, boolean reverse) {
-        IndexCursor cursor = new IndexCursor(store, range, reverse, revision, true);
+        return resolveAll(new IndexCursor(store, range, reverse, revision, true));
+    }
+
+    /** Like {@link #heads} in key order, for a stream that reads about {@code keys} values once. */
+    Heads stream(KeyRange range, long keys) {
+        return resolveAll(new IndexCursor(store, range, false, revision, true).streaming(keys));
+    }
+
+    private Heads resolveAll(IndexCursor cursor) {
         return () -> {
             for (Head newest = cursor.next(); newest != null; newest = cursor.next()) {
                 store.checkSettled();

@@ -60,8 +60,7 @@ final class RangeReader {
     }
 
     /** Reads one chunk of a stream. It ends after {@code maxKeys} entries or with the one that reaches the byte limit. */
-    RangePage readPage(Key from, int maxKeys) {
-        HeadSource.Heads heads = source.heads(new KeyRange(from, query.range().end()), false);
+    RangePage readPage(HeadSource.Heads heads, int maxKeys) {
         List<Head> found = new ArrayList<>();
         Head head = heads.next();
         for (; head != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes); head = heads.next()) {

@@ -77,7 +77,7 @@ final class ValueLoader {
         byte[] cached = records.get(revision);
         return cached != null
                 ? cached
-                : offer(revision, history.readAll(List.of(revision)).get(0));
+                : offer(revision, history.readAll(List.of(revision), true).get(0));
     }
 
     long bytes() {
@@ -89,7 +89,9 @@ final class ValueLoader {
         missing.removeIf(i -> heads.get(i).isFull());
         List<Revision> revisions = new ArrayList<>(missing.size());
         missing.forEach(i -> revisions.add(heads.get(i).record().revision()));
-        List<byte @Nullable []> stored = history.readAll(revisions);
+        // A block of small records probably serves later batches too. A block of large ones does not.
+        boolean fillCache = missing.stream().anyMatch(i -> keys.storesValueOf(heads.get(i)));
+        List<byte @Nullable []> stored = history.readAll(revisions, fillCache);
         for (int m = 0; m < missing.size(); m++) {
             int i = missing.get(m);
             heads.set(i, heads.get(i).withRecord(offer(revisions.get(m), stored.get(m))));

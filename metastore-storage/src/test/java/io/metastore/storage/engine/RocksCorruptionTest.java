@@ -23,6 +23,7 @@ class RocksCorruptionTest {
     enum Read {
         GET,
         GET_ALL,
+        BULK_CURSOR,
         CURSOR,
         REVERSE_CURSOR,
         SNAPSHOT_GET,
@@ -31,7 +32,7 @@ class RocksCorruptionTest {
 
     static Stream<Arguments> cases() {
         return Stream.of(Read.values())
-                .flatMap(read -> Stream.of(Arguments.of(read, "sst", 2000), Arguments.of(read, "blob", 8000)));
+                .flatMap(read -> Stream.of(Arguments.of(read, "sst", 2000), Arguments.of(read, "blob", 200_000)));
     }
 
     @ParameterizedTest
@@ -72,7 +73,8 @@ class RocksCorruptionTest {
         try (EngineSnapshot snapshot = engine.snapshot()) {
             switch (read) {
                 case GET -> engine.get(Bucket.REV, KEY);
-                case GET_ALL -> engine.getAll(Bucket.REV, List.of(KEY, new byte[] {2}));
+                case GET_ALL -> engine.getAll(Bucket.REV, List.of(KEY, new byte[] {2}), false);
+                case BULK_CURSOR -> drain(engine.bulkCursor(Bucket.REV, null, null));
                 case CURSOR -> drain(engine.cursor(Bucket.REV, null, null));
                 case REVERSE_CURSOR -> drain(engine.reverseCursor(Bucket.REV, null, null));
                 case SNAPSHOT_GET -> snapshot.get(Bucket.REV, KEY);

@@ -129,12 +129,12 @@ class ModelTest {
 
         void goWithManyKeys(MvccConfig config, Path directory) {
             manyKeys = true;
-            for (int round = 0; round < 80; round++) {
+            for (int round = 0; round < 60; round++) {
                 bulkWrite(store);
                 if (random.nextInt(4) == 0) {
                     batch();
                 }
-                for (int i = 0; i < 20; i++) {
+                for (int i = 0; i < 12; i++) {
                     read(request());
                 }
                 changesByKey();
@@ -146,8 +146,8 @@ class ModelTest {
                     default -> {}
                 }
                 assertThat(store.mvcc.readCacheBytes()).isLessThanOrEqualTo(config.cacheBytes());
+                pages();
             }
-            pages();
         }
 
         private void bulkWrite(StoreFixture target) {
@@ -354,8 +354,8 @@ class ModelTest {
             RangeResponse.Builder merged = RangeResponse.newBuilder();
             Key next = query.range().start();
             while (next != null) {
-                int most = 1 + random.nextInt(3);
-                RangePage page = store.mvcc.page(query, next, most, 1 + random.nextInt(400));
+                int most = 1 + random.nextInt(manyKeys ? 600 : 3);
+                RangePage page = store.mvcc.page(query, next, most, 1 + random.nextInt(manyKeys ? 400_000 : 400));
                 RangeResponse part = StoreFixture.parse(new RangeResult(0, page.body(), 0, 0, false));
                 assertThat(part.getKvsCount()).isEqualTo(page.kvs()).isLessThanOrEqualTo(most);
                 RangeRequest.Builder same = request.toBuilder().setKey(ByteString.copyFrom(next.bytes()));

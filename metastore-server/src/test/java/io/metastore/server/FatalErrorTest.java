@@ -144,7 +144,7 @@ class FatalErrorTest {
 
     @Test
     void handlerCanCloseTheServerAfterAReadFindsCorruption() throws Exception {
-        byte[] value = new byte[64 << 10];
+        byte[] value = new byte[256 << 10];
         new Random(1).nextBytes(value);
         try (MetaStoreServer first = start(builder("m"))) {
             var unused = KVGrpc.newBlockingStub(channel(first))

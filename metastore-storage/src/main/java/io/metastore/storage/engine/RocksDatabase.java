@@ -250,8 +250,9 @@ final class RocksDatabase implements AutoCloseable {
         ColumnFamilyOptions keys = own(familyOptions(new ColumnFamilyOptions(), config, filtered)
                 .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
                 .setMemtableWholeKeyFiltering(true));
-        ColumnFamilyOptions history =
-                own(familyOptions(withBlobCache(config.blobCacheBytes()), config, table(cache, 16 * KIBIBYTE)));
+        // A block that is half full ends before a record that does not fit, so a large value is read alone.
+        BlockBasedTableConfig records = table(cache, 8 * KIBIBYTE).setBlockSizeDeviation(50);
+        ColumnFamilyOptions history = own(familyOptions(withBlobCache(config.blobCacheBytes()), config, records));
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
         descriptors.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, plain));
         for (int id = 1; id <= Bucket.maxId(); id++) {

@@ -90,6 +90,10 @@ public final class RocksEngine implements KvEngine {
         guard.enter();
         try {
             RocksDatabase open = database;
+            if (!fillCache) {
+                // Without fill_cache RocksDB does not cache index blocks either, and would read them for every batch.
+                get(bucket, keys.get(0));
+            }
             List<byte @Nullable []> values = open.db.multiGetAsList(
                     fillCache ? open.reads : open.uncachedReads,
                     Collections.nCopies(keys.size(), open.family(bucket)),
@@ -115,6 +119,9 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public Cursor bulkCursor(Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
+        try (Cursor cached = cursor(bucket, from, to)) {
+            cached.next(); // Caches the index blocks, as in getAll.
+        }
         return open(bucket, from, to, false, () -> new ReadOptions()
                 .setFillCache(false)
                 .setReadaheadSize(RocksSnapshot.READAHEAD_BYTES));

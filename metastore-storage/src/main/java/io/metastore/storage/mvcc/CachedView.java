@@ -37,7 +37,7 @@ record CachedView(MvccStore store, long revision, @Nullable Head single) impleme
     }
 
     @Override
-    public @Nullable Head head(Key key) {
+    public @Nullable Head metadata(Key key) {
         return Objects.requireNonNull(single).isTombstone() ? null : single;
     }
 
@@ -53,7 +53,7 @@ record CachedView(MvccStore store, long revision, @Nullable Head single) impleme
 
     @Override
     public long count(KeyRange range) {
-        return store.counts().count(range, revision, edge -> {
+        return store.counts().count(range, revision, false, edge -> {
             long count = 0;
             IndexCursor cursor = new IndexCursor(store, edge, false, revision, false);
             while (cursor.nextPage()) {

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 interface HeadSource {
     /** The live version of a key, or null. */
     @Nullable
-    Head head(Key key);
+    Head metadata(Key key);
 
-    /** Like {@link #head}, with the value loaded. */
-    default @Nullable Head headWithValue(Key key) {
-        Head head = head(key);
+    /** Like {@link #metadata}, with the value loaded. */
+    default @Nullable Head head(Key key) {
+        Head head = metadata(key);
         if (head == null || head.isFull()) {
             return head;
         }

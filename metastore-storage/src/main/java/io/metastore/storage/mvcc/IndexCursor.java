@@ -65,7 +65,7 @@ final class IndexCursor {
         boolean afterEmptyPage = pagesRead > 0 && records.isEmpty();
         IndexPage page = afterEmptyPage ? null : index.find(range, reverse, revision, mayWait);
         if (page == null) {
-            range = store.counts().skipEmpty(range, reverse, revision);
+            range = store.counts().skipEmpty(range, reverse, revision, mayWait);
             if (range.isEmpty()) {
                 remaining = null;
                 return false;
@@ -80,6 +80,9 @@ final class IndexCursor {
         }
         records = page.records(range, revision);
         keysToStream -= records.size();
+        if (mayWait && records.isEmpty() && page.deleted.length > 0) {
+            index.mergeEmpty(page, revision);
+        }
         changed = page.lastChange > revision;
         position = 0;
         pagesRead++;

@@ -89,6 +89,10 @@ final class IndexPage {
         return PAGE_BYTES + recordBytes + range.start().length() + (end == null ? 0 : end.length());
     }
 
+    boolean hasDeletionAfter(long revision) {
+        return Math.max(floor, lastDeletion) > revision;
+    }
+
     int size() {
         return live.length + deleted.length;
     }
@@ -211,7 +215,7 @@ final class IndexPage {
         return both;
     }
 
-    private static int bytesOf(Head head) {
+    static int bytesOf(Head head) {
         return HEAD_BYTES + head.key().length() + (head.isFull() ? head.keyValueLength() : 0);
     }
 

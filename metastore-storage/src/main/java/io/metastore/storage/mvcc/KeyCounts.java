@@ -98,13 +98,13 @@ final class KeyCounts {
      *
      * @param scan counts the keys of a range at that revision one by one
      */
-    long count(KeyRange range, long revision, ToLongFunction<KeyRange> scan) {
+    long count(KeyRange range, long revision, boolean mayWait, ToLongFunction<KeyRange> scan) {
         if (range.isEmpty()) {
             return 0;
         }
         List<KeyRange> toScan = new ArrayList<>();
         long count = 0;
-        long stamp = lock.readLock();
+        long stamp = readLock(mayWait);
         try {
             Key end = range.end();
             Key from = blocks.startAtOrAfter(range.start());
@@ -148,8 +148,8 @@ final class KeyCounts {
     }
 
     /** See {@link CountBlocks#skipEmpty}. The revision must be published. */
-    KeyRange skipEmpty(KeyRange range, boolean reverse, long revision) {
-        long stamp = lock.readLock();
+    KeyRange skipEmpty(KeyRange range, boolean reverse, long revision, boolean mayWait) {
+        long stamp = readLock(mayWait);
         try {
             return blocks.skipEmpty(range, reverse, revision);
         } finally {
@@ -478,5 +478,13 @@ final class KeyCounts {
             stored.add(0, new Block(Key.of(new byte[0]), 0, 0));
         }
         return stored;
+    }
+
+    private long readLock(boolean mayWait) {
+        long stamp = mayWait ? lock.readLock() : lock.tryReadLock();
+        if (stamp == 0) {
+            throw WouldBlockException.INSTANCE;
+        }
+        return stamp;
     }
 }

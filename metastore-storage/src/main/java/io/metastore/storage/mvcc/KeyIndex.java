@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyIndex {
     private static final int MAX_PAGE_KEYS = 128;
+    /** Bounds one load in bytes, because a key may be as long as a request. */
+    private static final int LOAD_BYTES_PER_KEY = 8 << 10;
     /** Small budgets get small pages, so that they still hold several. */
     private static final int BUDGET_PER_PAGE_KEY = 8 << 10;
     /** A load stops after this many records per page key, which lets the reader skip a long run of deleted keys. */
@@ -30,7 +32,7 @@ final class KeyIndex {
     /** A page is dropped after this many writes per record without a read: loading it again is cheaper. */
     private static final int MAX_WRITES_PER_RECORD = 3;
     /** A load that falls further behind the apply thread is not installed. */
-    private static final int MAX_MISSED_CHANGES = 4096;
+    private static final int MAX_MISSED_BYTES = 1 << 20;
     /** A full index admits one in this many pages, so that a scan larger than the index does not flush it. */
     private static final int ADMISSION_INTERVAL = 8;
 
@@ -38,6 +40,7 @@ final class KeyIndex {
     private static final class Load {
         final KeyRange range;
         final NavigableMap<Key, Head> missed = new TreeMap<>();
+        long missedBytes;
 
         Load(KeyRange range) {
             this.range = range;
@@ -143,6 +146,20 @@ final class KeyIndex {
         }
     }
 
+    /** Merges a page that held only old tombstones for a reader, so that later readers need not pass many such pages. */
+    void mergeEmpty(IndexPage page, long revision) {
+        lock.lock();
+        try {
+            if (pageOf(page.range.start()) != null) {
+                mergeAround(
+                        page.range.start(),
+                        (left, right) -> !left.hasDeletionAfter(revision) && !right.hasDeletionAfter(revision));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     long bytes() {
         lock.lock();
         try {
@@ -163,9 +180,10 @@ final class KeyIndex {
         KeyRange covered = range;
         long floor = 0;
         int omitted = 0;
+        long bytesLeft = (long) LOAD_BYTES_PER_KEY * maxKeys;
         try (scan) {
             while (scan.next()) {
-                if (live.size() + deleted.size() == maxKeys || omitted == SCAN_FACTOR * pageKeys) {
+                if (live.size() + deleted.size() == maxKeys || bytesLeft <= 0 || omitted == SCAN_FACTOR * pageKeys) {
                     covered = reverse
                             ? new KeyRange(scan.key().successor(), range.end())
                             : new KeyRange(range.start(), scan.key());
@@ -173,6 +191,7 @@ final class KeyIndex {
                 }
                 checkNotRestoring.run();
                 Head head = scan.head();
+                bytesLeft -= IndexPage.bytesOf(head);
                 if (!head.isTombstone()) {
                     live.add(head);
                 } else if (head.modRevision() > revision) {
@@ -197,7 +216,7 @@ final class KeyIndex {
         lock.lock();
         try {
             loads.remove(load);
-            if (page == null || load.missed.size() == MAX_MISSED_CHANGES || !admits(page)) {
+            if (page == null || load.missedBytes >= MAX_MISSED_BYTES || !admits(page)) {
                 return;
             }
             load.missed.keySet().removeIf(key -> !page.range.contains(key));
@@ -221,8 +240,10 @@ final class KeyIndex {
 
     private void recordForLoads(Head head) {
         for (Load load : loads) {
-            if (load.missed.size() < MAX_MISSED_CHANGES && load.range.contains(head.key())) {
-                load.missed.put(head.key(), IndexPage.indexed(head, history));
+            if (load.missedBytes < MAX_MISSED_BYTES && load.range.contains(head.key())) {
+                Head indexed = IndexPage.indexed(head, history);
+                load.missed.put(head.key(), indexed);
+                load.missedBytes += IndexPage.bytesOf(indexed);
             }
         }
     }

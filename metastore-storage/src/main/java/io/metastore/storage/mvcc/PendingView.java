@@ -19,7 +19,7 @@ final class PendingView implements HeadSource {
     }
 
     @Override
-    public @Nullable Head head(Key key) {
+    public @Nullable Head metadata(Key key) {
         PendingKeys.Version version = pending.newest(key);
         for (; version != null; version = version.older()) {
             if (version.head().modRevision() <= revision) {
@@ -47,7 +47,7 @@ final class PendingView implements HeadSource {
     @Override
     public long count(KeyRange range) {
         if (range.isSingleKey()) {
-            return head(range.start()) == null ? 0 : 1;
+            return metadata(range.start()) == null ? 0 : 1;
         }
         long published = store.currentRevision();
         if (revision < published) {
@@ -56,7 +56,7 @@ final class PendingView implements HeadSource {
         long count = new PublishedView(store, published, published).count(range);
         for (Map.Entry<Key, PendingKeys.Version> entry : pending.in(range).entrySet()) {
             int before = entry.getValue().wasAlive() ? 1 : 0;
-            int after = head(entry.getKey()) == null ? 0 : 1;
+            int after = metadata(entry.getKey()) == null ? 0 : 1;
             count += after - before;
         }
         return count;
@@ -78,7 +78,7 @@ final class PendingView implements HeadSource {
         return new PublishedView(store, current, Math.min(revision, current));
     }
 
-    /** Merges published and pending keys in order. For a key in both, {@link #head} decides. */
+    /** Merges published and pending keys in order. For a key in both, {@link #metadata} decides. */
     private final class Merge implements Heads {
         private final Heads base;
         private final Iterator<PendingKeys.Version> overlay;
@@ -102,7 +102,7 @@ final class PendingView implements HeadSource {
                     published = base.next();
                 }
                 stepOverlay();
-                Head head = head(key);
+                Head head = metadata(key);
                 if (head != null) {
                     return head;
                 }

@@ -34,15 +34,15 @@ final class PublishedView implements ReadView, HeadSource {
     }
 
     @Override
-    public @Nullable Head head(Key key) {
+    public @Nullable Head metadata(Key key) {
         Head newest = store.keys().newestIfHot(key);
         return resolve(newest == null ? store.keys().newestMetadata(key) : newest);
     }
 
     @Override
-    public @Nullable Head headWithValue(Key key) {
+    public @Nullable Head head(Key key) {
         if (revision < storeRevision) {
-            return HeadSource.super.headWithValue(key);
+            return HeadSource.super.head(key);
         }
         Head head = resolve(store.keys().newest(key));
         return head == null ? null : head.full();
@@ -53,16 +53,16 @@ final class PublishedView implements ReadView, HeadSource {
     }
 
     @Override
-    public boolean forEachHead(KeyRange range, Predicate<Head> more) {
+    public boolean forEachMetadata(KeyRange range, Predicate<Head> more) {
         if (range.isSingleKey()) {
-            Head head = head(range.start());
+            Head head = metadata(range.start());
             return head == null || more.test(head);
         }
         return heads(range, false).allMatch(more);
     }
 
     @Override
-    public boolean forEachValue(KeyRange range, Predicate<Head> more) {
+    public boolean forEachHead(KeyRange range, Predicate<Head> more) {
         return withValues(heads(range, false)).allMatch(more);
     }
 
@@ -114,9 +114,9 @@ final class PublishedView implements ReadView, HeadSource {
     @Override
     public long count(KeyRange range) {
         if (range.isSingleKey()) {
-            return head(range.start()) == null ? 0 : 1;
+            return metadata(range.start()) == null ? 0 : 1;
         }
-        return store.counts().count(range, revision, this::scanCount);
+        return store.counts().count(range, revision, true, this::scanCount);
     }
 
     @Override

@@ -80,7 +80,7 @@ final class RangeReader {
 
     private RangeResult readOne(long storeRevision) {
         Key key = query.range().start();
-        Head head = query.keysOnly() || query.isFiltered() ? source.head(key) : source.headWithValue(key);
+        Head head = query.keysOnly() || query.isFiltered() ? source.metadata(key) : source.head(key);
         if (head == null) {
             return new RangeResult(storeRevision, ResponseBody.EMPTY, 0, 0, false);
         }

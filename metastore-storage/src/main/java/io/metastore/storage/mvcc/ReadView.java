@@ -25,8 +25,13 @@ public interface ReadView {
      */
     boolean forEachHead(KeyRange range, Predicate<Head> more);
 
-    /** Like {@link #forEachHead}, and faster if {@code more} reads the values. */
-    default boolean forEachValue(KeyRange range, Predicate<Head> more) {
+    /** Like {@link #head}, but the value may be loaded on first use, which must happen before the read ends. */
+    default @Nullable Head metadata(Key key) {
+        return head(key);
+    }
+
+    /** Like {@link #forEachHead}, with versions as from {@link #metadata}. */
+    default boolean forEachMetadata(KeyRange range, Predicate<Head> more) {
         return forEachHead(range, more);
     }
 

@@ -147,7 +147,7 @@ public final class WriteTxn implements ReadView {
     }
 
     @Override
-    public boolean forEachHead(KeyRange range, Predicate<Head> more) {
+    public boolean forEachMetadata(KeyRange range, Predicate<Head> more) {
         if (range.isSingleKey()) {
             Head head = head(range.start());
             return head == null || more.test(head);
@@ -156,7 +156,7 @@ public final class WriteTxn implements ReadView {
     }
 
     @Override
-    public boolean forEachValue(KeyRange range, Predicate<Head> more) {
+    public boolean forEachHead(KeyRange range, Predicate<Head> more) {
         PendingView now = now();
         return now.withValues(now.heads(range, false)).allMatch(more);
     }

@@ -31,7 +31,9 @@ final class Compares {
     private static boolean holds(Compare compare, ReadView view) {
         KeyRange range = KeyRange.fromRequest(compare.getKey(), compare.getRangeEnd());
         if (range.isSingleKey()) {
-            Head head = view.head(range.start());
+            Head head = compare.getTarget() == CompareTarget.VALUE
+                    ? view.head(range.start())
+                    : view.metadata(range.start());
             return head == null ? holdsForNoKey(compare) : holds(compare, head);
         }
         boolean[] any = new boolean[1];
@@ -40,8 +42,8 @@ final class Compares {
             return holds(compare, head);
         };
         boolean all = compare.getTarget() == CompareTarget.VALUE
-                ? view.forEachValue(range, test)
-                : view.forEachHead(range, test);
+                ? view.forEachHead(range, test)
+                : view.forEachMetadata(range, test);
         return any[0] ? all : holdsForNoKey(compare);
     }
 

@@ -117,7 +117,7 @@ class KeyCountsTest {
         assertThat(store.mvcc.counts().blocks()).isBetween(100, 2000);
         AtomicLong scanned = new AtomicLong();
         KeyRange range = new KeyRange(Key.of("000123"), Key.of("099877"));
-        long count = store.mvcc.counts().count(range, store.mvcc.currentRevision(), edge -> {
+        long count = store.mvcc.counts().count(range, store.mvcc.currentRevision(), true, edge -> {
             long edgeCount = 0;
             try (CurrentKeys.Scan scan = store.mvcc.keys().scan(edge, false)) {
                 while (scan.next()) {

@@ -47,8 +47,9 @@ class ReadCostTest {
             Map.entry("old revision", store -> store.range(all().setRevision(store.old), LIVE)),
             Map.entry(
                     "compare",
-                    store -> store.fixture.apply(txn -> assertThat(txn.forEachHead(RANGE, head -> head.version() > 0))
-                            .isTrue())),
+                    store -> store.fixture.apply(
+                            txn -> assertThat(txn.forEachMetadata(RANGE, head -> head.version() > 0))
+                                    .isTrue())),
             Map.entry(
                     "read in a write",
                     store -> store.fixture.apply(txn ->

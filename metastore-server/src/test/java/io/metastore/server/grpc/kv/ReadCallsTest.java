@@ -177,9 +177,9 @@ class ReadCallsTest {
                 .setRole("root")
                 .build()));
         change(new AuthChange.Enable());
+        // A key that is not cached, so that the read waits for the pool.
         RangeRequest range = RangeRequest.newBuilder()
                 .setKey(copyFromUtf8("a"))
-                .setRangeEnd(copyFromUtf8("b"))
                 .setSerializable(true)
                 .build();
         TxnRequest txn = TxnRequest.newBuilder()

@@ -28,17 +28,17 @@ import java.util.stream.Stream;
  * hold, so each fault fills a member of its own and compares every value that it reads back.
  */
 final class ValueFileFaults {
-    private static final int BATCH = 100;
+
     private static final int PAGE_BYTES = 4096;
 
-    /** Values from 4 KiB on are stored in blob files. */
-    private static final DataSet BLOBS = new DataSet(200, 8 << 10);
+    /** Values from 128 KiB on are stored in blob files. */
+    private static final DataSet BLOBS = new DataSet(40, 130 << 10, 10);
     /** Larger than the record cache, which gets an eighth of the heap. */
-    private static final DataSet BEYOND_CACHE = new DataSet(36_000, 800);
+    private static final DataSet BEYOND_CACHE = new DataSet(36_000, 800, 100);
 
     private final Scene scene;
 
-    private record DataSet(int keys, int valueBytes) {
+    private record DataSet(int keys, int valueBytes, int keysPerTxn) {
         ByteString key(int number) {
             return ByteString.copyFromUtf8("key/" + number);
         }
@@ -130,9 +130,9 @@ final class ValueFileFaults {
     private static void write(ProcessMember member, DataSet data) {
         ManagedChannel channel = member.channel();
         try {
-            for (int first = 0; first < data.keys(); first += BATCH) {
+            for (int first = 0; first < data.keys(); first += data.keysPerTxn()) {
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
-                for (int i = first; i < first + BATCH; i++) {
+                for (int i = first; i < first + data.keysPerTxn(); i++) {
                     txn.addSuccess(RequestOp.newBuilder()
                             .setRequestPut(
                                     PutRequest.newBuilder().setKey(data.key(i)).setValue(data.value(i))));

@@ -51,7 +51,7 @@ final class SpillFile implements AutoCloseable {
      */
     static @Nullable SpillFile open(Path directory, long maxBytes) {
         try {
-            long capacity = Math.min(maxBytes, Files.getFileStore(directory).getUsableSpace() / SHARE_OF_FREE);
+            long capacity = Math.min(maxBytes, directory.toFile().getUsableSpace() / SHARE_OF_FREE);
             if (capacity < Math.min(MIN_BYTES, maxBytes) || maxBytes == 0) {
                 return null;
             }

@@ -663,6 +663,9 @@
             <version>3.12.0</version>
             <configuration>
               <doclint>all,-missing</doclint>
+              <excludePackageNames>com.alipay.*:*.internal:*.internal.*</excludePackageNames>
+              <!-- The jars have module names but no descriptors, so Javadoc must use the class path. -->
+              <legacyMode>true</legacyMode>
               <quiet>true</quiet>
             </configuration>
             <executions>

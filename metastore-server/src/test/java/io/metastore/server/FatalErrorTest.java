@@ -28,6 +28,7 @@ import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.net.SocketException;
 import java.net.URI;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -261,9 +262,12 @@ class FatalErrorTest {
         }
     }
 
+    /** grpc-java reports UNKNOWN instead if the connection closes while it writes its preface. */
     private static void assertUnavailable(ThrowingCallable call) {
         assertThatThrownBy(call)
-                .satisfies(failure ->
-                        assertThat(Status.fromThrowable(failure).getCode()).isEqualTo(Status.Code.UNAVAILABLE));
+                .satisfiesAnyOf(
+                        failure -> assertThat(Status.fromThrowable(failure).getCode())
+                                .isEqualTo(Status.Code.UNAVAILABLE),
+                        failure -> assertThat(failure).hasCauseInstanceOf(ClosedChannelException.class));
     }
 }

@@ -2,15 +2,19 @@ package io.metastore.server.tls;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,18 +55,31 @@ public record AllowedNames(List<String> hosts, List<String> commonNames) {
                 .anyMatch(address::equals);
     }
 
-    /** The host names or addresses that the certificate is for. */
+    /**
+     * Returns the certificate's host names or addresses. The JDK's parser returns none at all if it rejects one entry
+     * that Go accepts, such as a URI without a scheme. {@link ChainVerifier} rejects a malformed extension.
+     */
     static List<String> alternatives(X509Certificate certificate, int kind) {
-        try {
-            Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
-            return alternatives == null
-                    ? List.of()
-                    : alternatives.stream()
-                            .filter(alternative -> alternative.get(0).equals(kind))
-                            .map(alternative -> (String) alternative.get(1))
-                            .toList();
-        } catch (CertificateParsingException malformed) {
+        byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
+        if (extension == null) {
             return List.of();
+        }
+        GeneralNames names =
+                GeneralNames.getInstance(ASN1OctetString.getInstance(extension).getOctets());
+        return Stream.of(names.getNames())
+                .filter(name -> name.getTagNo() == kind)
+                .map(name ->
+                        kind == IP_ADDRESS ? addressIn(name) : name.getName().toString())
+                .toList();
+    }
+
+    private static String addressIn(GeneralName name) {
+        try {
+            return InetAddress.getByAddress(
+                            ASN1OctetString.getInstance(name.getName()).getOctets())
+                    .getHostAddress();
+        } catch (UnknownHostException wrongLength) {
+            throw new IllegalArgumentException("an IP address must have 4 or 16 bytes", wrongLength);
         }
     }
 

@@ -12,12 +12,15 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.oiw.OIWObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.RSASSAPSSparams;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.NameConstraintValidatorException;
@@ -36,6 +39,9 @@ final class ChainVerifier {
     private static final String NAME_CONSTRAINTS = "2.5.29.30";
     private static final int KEY_CERT_SIGN = 5;
 
+    /** The JDK's handshake has the same limit by default, but BoringSSL's does not. */
+    private static final int MAX_CERTIFICATES = 10;
+
     /** The extended key usage that a chain must allow. */
     enum Usage {
         SERVER("serverAuth", "1.3.6.1.5.5.7.3.1"),
@@ -52,7 +58,7 @@ final class ChainVerifier {
 
     private final List<X509Certificate> trusted;
 
-    private ChainVerifier(X509Certificate[] trusted) {
+    ChainVerifier(X509Certificate[] trusted) {
         this.trusted = List.of(trusted);
     }
 
@@ -73,9 +79,13 @@ final class ChainVerifier {
     /** @param presented the leaf, followed by intermediate CAs in any order */
     void verify(X509Certificate[] presented, Usage usage) throws CertificateException {
         X509Certificate leaf = presented[0];
+        if (presented.length > MAX_CERTIFICATES) {
+            throw rejection(leaf, "chain has more than " + MAX_CERTIFICATES + " certificates");
+        }
         checkValidity(leaf);
         checkUsage(leaf, usage);
         if (trusted.contains(leaf)) {
+            checkExtensions(leaf);
             return;
         }
         // During a rotation several trusted CAs have the same name, and any of them may complete the chain.
@@ -99,6 +109,7 @@ final class ChainVerifier {
     private static void verifyAgainst(X509Certificate root, X509Certificate[] presented, Usage usage)
             throws CertificateException {
         checkValidity(root);
+        checkExtensions(root);
         checkUsage(root, usage);
         List<X509Certificate> path = buildPath(root, presented);
         boolean[] keyUsage = root.getKeyUsage();
@@ -107,9 +118,10 @@ final class ChainVerifier {
             throw rejection(root, "may not sign this chain: check its basicConstraints and keyUsage");
         }
         for (X509Certificate certificate : path) {
-            if (certificate.getSigAlgName().startsWith("SHA1")) {
+            if (isSignedWithSha1(certificate)) {
                 throw rejection(certificate, "has an insecure SHA-1 signature");
             }
+            checkExtensions(certificate);
             checkUsage(certificate, usage);
             checkNameConstraints(root, certificate);
         }
@@ -124,8 +136,9 @@ final class ChainVerifier {
             PKIXBuilderParameters parameters = new PKIXBuilderParameters(Set.of(new TrustAnchor(root, null)), leaf);
             parameters.setRevocationEnabled(false); // ClientCertificates checks the configured list
             parameters.setPolicyQualifiersRejected(false);
-            parameters.addCertStore(
-                    CertStore.getInstance("Collection", new CollectionCertStoreParameters(List.of(presented))));
+            parameters.setMaxPathLength(MAX_CERTIFICATES);
+            parameters.addCertStore(CertStore.getInstance(
+                    "Collection", new CollectionCertStoreParameters(issuersUnder(root, presented))));
             return CertPathBuilder.getInstance("PKIX").build(parameters).getCertPath().getCertificates().stream()
                     .map(X509Certificate.class::cast)
                     .toList();
@@ -138,6 +151,56 @@ final class ChainVerifier {
                     presented[0],
                     "has no valid chain to " + root.getSubjectX500Principal()
                             + ": check signatures, key sizes, CA constraints and critical extensions");
+        }
+    }
+
+    /**
+     * Returns the root and the presented CAs that descend from it. The path builder tries every order of certificates
+     * with matching names, on the event loop, so it must not see those that any client can create.
+     */
+    static List<X509Certificate> issuersUnder(X509Certificate root, X509Certificate[] presented) {
+        List<X509Certificate> issuers = new ArrayList<>(List.of(root));
+        for (int i = 0; i < issuers.size(); i++) {
+            for (X509Certificate candidate : presented) {
+                if (candidate.getBasicConstraints() >= 0
+                        && !issuers.contains(candidate)
+                        && isSignedBy(candidate, issuers.get(i))) {
+                    issuers.add(candidate);
+                }
+            }
+        }
+        return issuers;
+    }
+
+    private static boolean isSignedBy(X509Certificate certificate, X509Certificate issuer) {
+        if (!certificate.getIssuerX500Principal().equals(issuer.getSubjectX500Principal())) {
+            return false;
+        }
+        try {
+            certificate.verify(issuer.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException otherSigner) {
+            return false;
+        }
+    }
+
+    private static boolean isSignedWithSha1(X509Certificate certificate) {
+        if (!certificate.getSigAlgName().equals("RSASSA-PSS")) {
+            return certificate.getSigAlgName().startsWith("SHA1");
+        }
+        RSASSAPSSparams pss = RSASSAPSSparams.getInstance(certificate.getSigAlgParams());
+        return pss == null || pss.getHashAlgorithm().getAlgorithm().equals(OIWObjectIdentifiers.idSHA1);
+    }
+
+    /** The path builder skips trusted certificates, and ignores malformed extensions that are not critical. */
+    private static void checkExtensions(X509Certificate certificate) throws CertificateException {
+        if (certificate.hasUnsupportedCriticalExtension()) {
+            throw rejection(certificate, "has an unhandled critical extension");
+        }
+        try {
+            AllowedNames.alternatives(certificate, AllowedNames.IP_ADDRESS);
+        } catch (IllegalArgumentException | IllegalStateException malformed) {
+            throw rejection(certificate, "has a malformed subjectAltName: " + malformed.getMessage());
         }
     }
 

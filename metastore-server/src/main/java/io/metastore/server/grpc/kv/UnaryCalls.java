@@ -9,7 +9,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.metastore.api.EtcdError;
 import io.metastore.server.audit.AuditRecord;
 import io.metastore.server.audit.Origin;
 import io.metastore.server.diagnostics.slowlog.SlowCalls;
@@ -125,7 +124,7 @@ public final class UnaryCalls {
                 return;
             }
             if (reply.size() >= ResponseBudget.LEAST_BYTES && !take(reply.size())) {
-                fail(EtcdError.TOO_MANY_REQUESTS.exception());
+                fail(shared.budget.refusal(reply.size()));
                 return;
             }
             closed = true;

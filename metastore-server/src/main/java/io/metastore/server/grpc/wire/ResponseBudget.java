@@ -1,11 +1,14 @@
 package io.metastore.server.grpc.wire;
 
-import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Limits the memory of outbound responses. A response is copied to the transport whole, however
@@ -18,9 +21,11 @@ public final class ResponseBudget {
 
     static final int MAX_WAITERS = 1024;
     private static final long LARGE_BYTES = 1 << 20;
+    private static final Logger LOG = LoggerFactory.getLogger(ResponseBudget.class);
 
     private final Pool large;
     private final Pool others;
+    private final AtomicLong loggedMinute = new AtomicLong(Long.MIN_VALUE);
 
     /** @param maxBytes the limit for large responses; the others have a separate, equal limit */
     public ResponseBudget(long maxBytes) {
@@ -72,13 +77,15 @@ public final class ResponseBudget {
         return large.held() + others.held();
     }
 
-    /** The error for a response that got no memory. */
-    public StatusRuntimeException refusal(long bytes) {
-        return EtcdError.TOO_MANY_REQUESTS
-                .status()
-                .withDescription(EtcdError.TOO_MANY_REQUESTS.text() + ": unread responses fill their limit of "
-                        + poolFor(bytes).maxBytes + " bytes; raise the member's memory (--memory-budget)")
-                .asRuntimeException();
+    /** The error for a response that got no memory. Clients match etcd's exact text, so the details go to the log. */
+    public RuntimeException refusal(long bytes) {
+        long minute = TimeUnit.NANOSECONDS.toMinutes(System.nanoTime());
+        if (loggedMinute.getAndSet(minute) != minute) {
+            LOG.warn(
+                    "unread responses fill their memory limit; raise --memory-budget or the container limit limitBytes={}",
+                    poolFor(bytes).maxBytes);
+        }
+        return EtcdError.TOO_MANY_REQUESTS.exception();
     }
 
     private record Waiter(long bytes, CompletableFuture<Void> turn) {}

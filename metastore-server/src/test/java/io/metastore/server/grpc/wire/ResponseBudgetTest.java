@@ -37,7 +37,7 @@ class ResponseBudgetTest {
     }
 
     @Test
-    void fullQueueRefusesWithLimitAndRemedy() {
+    void fullQueueRefusesWithEtcdsError() {
         assertThat(budget.take(100)).isTrue();
         for (int i = 0; i < ResponseBudget.MAX_WAITERS; i++) {
             assertThat(budget.reserve(1)).isNotDone();
@@ -45,7 +45,7 @@ class ResponseBudgetTest {
         assertThat(budget.reserve(1))
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
-                .withMessageContainingAll("100 bytes", "--memory-budget");
+                .withMessageEndingWith("etcdserver: too many requests");
     }
 
     @Test

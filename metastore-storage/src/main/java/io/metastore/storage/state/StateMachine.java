@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * the member. Any thread may read.
  */
 public final class StateMachine implements AutoCloseable {
+    private static final long REWRITE_MARGIN_BYTES = 256L << 20;
+
     private static final int LARGE_BATCH_BYTES = 1 << 20;
 
     private final KvEngine engine;
@@ -250,6 +252,12 @@ public final class StateMachine implements AutoCloseable {
 
     /** Like {@link #defragment}, but leaves {@link #dbSize} and the defragmentation metrics unchanged. */
     public void compactFiles() {
+        // The Raft snapshot keeps the old files, and a compaction that fills the disk stops the member.
+        long needed = 2 * dbSizeInUse() + REWRITE_MARGIN_BYTES;
+        Path directory = engine.directory();
+        if (directory != null && directory.toFile().getUsableSpace() < needed) {
+            throw new IllegalStateException("rewriting the state needs " + needed + " bytes of free disk space");
+        }
         engine.compact();
     }
 

@@ -11,17 +11,21 @@ import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
+import com.alipay.sofa.jraft.storage.LogManager;
 import com.alipay.sofa.jraft.util.RepeatedTimer;
 import com.google.protobuf.Message;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +35,7 @@ public final class PatchedNode extends NodeImpl {
     private static final Logger log = LoggerFactory.getLogger(PatchedNode.class);
 
     private final Field ballotBoxField = field(NodeImpl.class, "ballotBox");
+    private final Field logManagerField = field(NodeImpl.class, "logManager");
     private final Field electionTimerField = field(NodeImpl.class, "electionTimer");
     private final Field commitIndexField = field(BallotBox.class, "lastCommittedIndex");
     private final Field commitLockField = field(BallotBox.class, "stampedLock");
@@ -139,6 +144,24 @@ public final class PatchedNode extends NodeImpl {
             return rejection.toBuilder().setGranted(granted).build();
         }
         return response;
+    }
+
+    @Override
+    public @Nullable Message handleAppendEntriesRequest(AppendEntriesRequest request, RpcRequestClosure done) {
+        return super.handleAppendEntriesRequest(withoutCompactedEntries(request), done);
+    }
+
+    private AppendEntriesRequest withoutCompactedEntries(AppendEntriesRequest request) {
+        readLock.lock(); // keeps the log open
+        try {
+            return getNodeState().isActive()
+                    ? CompactedEntries.skip(request, (LogManager) logManagerField.get(this))
+                    : request;
+        } catch (IllegalAccessException e) {
+            throw unsupported(e);
+        } finally {
+            readLock.unlock();
+        }
     }
 
     @Override

@@ -53,15 +53,15 @@ record BackgroundServices(
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         PeerNetwork peers = replica.peers();
-        Proposer replicator = replica.replicator();
+        Proposer proposer = replica.proposer();
         RoundTrips roundTrips = new PeerMetrics(metrics, peers, replica.memberId()).roundTrips();
         threads.repeat(RoundTrips.EVERY, roundTrips::measure);
         LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),
-                new LargeLeases(state.leases(), replicator::submitAsLeader),
+                new LargeLeases(state.leases(), proposer::submitAsLeader),
                 new RaftLeader(raft),
-                replicator::submit,
+                proposer::submit,
                 threads.replies(),
                 System::nanoTime,
                 new LeaseKeeper.Settings(config.electionTimeout(), config.leaseCheckpoints())));
@@ -74,20 +74,20 @@ record BackgroundServices(
                 new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
                 keeper,
                 leases,
-                new SpaceAlarm(state, replica.quota(), replicator::submit, storageFull, replica.memberId()));
+                new SpaceAlarm(state, replica.quota(), proposer::submit, storageFull, replica.memberId()));
     }
 
     private static Membership startMembership(ServerConfig config, MemberThreads threads, Replica replica) {
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
-        Proposer replicator = replica.replicator();
-        MembershipKeeper keeper = new MembershipKeeper(raft, state.members(), replicator::submitNothing);
+        Proposer proposer = replica.proposer();
+        MembershipKeeper keeper = new MembershipKeeper(raft, state.members(), proposer::submitNothing);
         threads.repeat(MEMBERSHIP_INTERVAL, keeper::tick);
         Membership membership = new Membership(
                 state.members(),
                 raft,
                 replica.peers(),
-                replicator::submit,
+                proposer::submit,
                 threads.timer(),
                 new Membership.Settings(
                         replica.memberId(),
@@ -106,9 +106,9 @@ record BackgroundServices(
     void startUpkeep(ServerConfig config, MemberThreads threads, Replica replica, SpaceGuard disk, PeerHashes hashes) {
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
-        Proposer replicator = replica.replicator();
+        Proposer proposer = replica.proposer();
         ClusterVersionKeeper versions = new ClusterVersionKeeper(
-                state.members(), () -> raft.leadership().ready(), replicator::submit);
+                state.members(), () -> raft.leadership().ready(), proposer::submit);
         threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);
         InboundPartitionDetector uncalled = new InboundPartitionDetector(
                 () -> raft.leadership().self() ? raft.members().voters() : Set.of(),
@@ -123,8 +123,7 @@ record BackgroundServices(
                 config.autoCompaction(),
                 () -> state.store().currentRevision(),
                 () -> raft.leadership().self(),
-                revision -> replicator
-                        .submit(new Command.Compact(CompactionRequest.newBuilder()
+                revision -> proposer.submit(new Command.Compact(CompactionRequest.newBuilder()
                                 .setRevision(revision)
                                 .build()))
                         .thenApply(outcome -> true));
@@ -132,7 +131,7 @@ record BackgroundServices(
             threads.repeat(compactor.interval(), compactor::tick);
         }
         SpaceReclaimer reclaimer = new SpaceReclaimer(
-                new Defragmenter(state, raft, replicator::submitNothing),
+                new Defragmenter(state, raft, proposer::submitNothing),
                 threads.pool("reclaim", 1, 1),
                 System::nanoTime);
         threads.repeat(SpaceReclaimer.INTERVAL, reclaimer::tick);
@@ -143,7 +142,7 @@ record BackgroundServices(
             ServerConfig config, MemberThreads threads, Replica replica, PeerHashes hashes) {
         CorruptionChecks checks = config.corruptionChecks();
         CorruptionMonitor monitor = new CorruptionMonitor(
-                replica.memberId(), replica.state(), replica.raft(), hashes, replica.replicator()::submit);
+                replica.memberId(), replica.state(), replica.raft(), hashes, replica.proposer()::submit);
         if (!checks.statesEvery().isZero()) {
             threads.repeat(checks.statesEvery(), monitor::compareStates);
         }

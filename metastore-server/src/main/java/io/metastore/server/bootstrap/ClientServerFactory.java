@@ -52,7 +52,7 @@ final class ClientServerFactory {
     private final ServerConfig config;
     private final Replica replica;
     private final AuthServices callers;
-    private final BackgroundServices duties;
+    private final BackgroundServices background;
     private final MemberThreads threads;
     private final Instrumentation instrumentation;
     private final Closer closer;
@@ -62,14 +62,14 @@ final class ClientServerFactory {
             ServerConfig config,
             Replica replica,
             AuthServices callers,
-            BackgroundServices duties,
+            BackgroundServices background,
             MemberThreads threads,
             Instrumentation instrumentation,
             Closer closer) {
         this.config = config;
         this.replica = replica;
         this.callers = callers;
-        this.duties = duties;
+        this.background = background;
         this.threads = threads;
         this.instrumentation = instrumentation;
         this.closer = closer;
@@ -151,16 +151,16 @@ final class ClientServerFactory {
                         gate,
                         new Services.Pools(readers, urgentReaders, threads.admin(), defrag),
                         headers,
-                        duties.space(),
-                        duties.leases(),
+                        background.space(),
+                        background.leases(),
                         expiry,
                         random,
                         callers.access(),
                         callers.tokens(),
                         callers.passwords(),
                         loopback,
-                        duties.membership(),
-                        duties.handover(),
+                        background.membership(),
+                        background.handover(),
                         learner,
                         leader,
                         memory,
@@ -252,8 +252,8 @@ final class ClientServerFactory {
         MemberMetrics.Parts parts = new MemberMetrics.Parts(
                 replica,
                 hub,
-                duties.keeper(),
-                duties.membership(),
+                background.keeper(),
+                background.membership(),
                 health,
                 config.monitoring().features());
         new MemberMetrics(instrumentation.metrics(), parts).bind();

@@ -140,7 +140,7 @@ final class MemberStarter {
         }
     }
 
-    private record Peers(Cluster cluster, PeerNetwork network, DataLossDetector formerLife, PeerHashes hashes) {}
+    private record Peers(Cluster cluster, PeerNetwork network, DataLossDetector dataLossDetector, PeerHashes hashes) {}
 
     /** Starts the member and returns when it serves clients. */
     RunningMember build()
@@ -167,7 +167,7 @@ final class MemberStarter {
         // Raft elects a leader and replays the log while the services are built.
         SpaceGuard disk = SpaceGuard.of(config.dataDir(), data.log());
         HeapSpaceGuard heap = new HeapSpaceGuard(storage.engine(), memory);
-        BackgroundServices duties = BackgroundServices.start(
+        BackgroundServices background = BackgroundServices.start(
                 config,
                 replica,
                 storage.expiry(),
@@ -176,14 +176,14 @@ final class MemberStarter {
                 instrumentation.metrics(),
                 closer);
         ClientServerFactory.Prepared front = new ClientServerFactory(
-                        config, replica, callers, duties, threads, instrumentation, closer)
+                        config, replica, callers, background, threads, instrumentation, closer)
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry());
         front.serveMetrics(closing::isCompletedExceptionally);
 
-        awaitReady(data, replica, peers.formerLife(), callers);
+        awaitReady(data, replica, peers.dataLossDetector(), callers);
         publish(cluster, replica, config.advertiseClientUrls());
         caughtUp.complete(null);
-        duties.startUpkeep(config, threads, replica, disk, peers.hashes());
+        background.startUpkeep(config, threads, replica, disk, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
         exportMetrics(instrumentation, replica);
         // Registered last, so it is the first step of a shutdown.
@@ -191,7 +191,7 @@ final class MemberStarter {
             if (host.faults().isKilled()) {
                 storage.engine().abandon();
             } else {
-                duties.handover().handOver();
+                background.handover().handOver();
             }
         });
         return member;
@@ -221,8 +221,8 @@ final class MemberStarter {
     private Peers startPeers(Cluster cluster, Storage storage, PeerDialer dialer) throws IOException {
         StateMachine state = storage.state();
         Bootstrap bootstrap = cluster.effective();
-        DataLossDetector formerLife =
-                formerLife(storage.data(), state, bootstrap.founders().size() == 1);
+        DataLossDetector dataLossDetector =
+                dataLossDetector(storage.data(), state, bootstrap.founders().size() == 1);
         PeerNetwork network = closer.register(ClusterPeers.start(
                 config,
                 bootstrap,
@@ -233,11 +233,11 @@ final class MemberStarter {
                 threads.timer(),
                 caughtUp,
                 this::removed,
-                formerLife));
+                dataLossDetector));
         host.faults().attach(network);
         ProposalService.refuseMeanwhile(network);
         PeerHashes hashes = new PeerHashes(state, network, threads.admin(), config.requestTimeout());
-        return new Peers(cluster, network, formerLife, hashes);
+        return new Peers(cluster, network, dataLossDetector, hashes);
     }
 
     private Replica startRaft(Storage storage, Peers peers, Instrumentation instrumentation)
@@ -268,14 +268,13 @@ final class MemberStarter {
         RaftNode raft =
                 closer.register(RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics())));
         if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
-            peers.formerLife().hasOthersInLog();
+            peers.dataLossDetector().hasOthersInLog();
         }
         LOG.debug("raft log opened");
 
-        Proposer replicator =
-                startReplicator(memberId, raft, peers.network(), own, applier, instrumentation.requests());
-        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, replicator);
-        startParting(replica);
+        Proposer proposer = startProposer(memberId, raft, peers.network(), own, applier, instrumentation.requests());
+        Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer);
+        startRemovalMonitor(replica);
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
         HeapSizer.ofProcess(() -> applier.hasWorkedFor(LONG_APPLY), () -> flushWriteBuffers(state, stateDisk))
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
@@ -283,11 +282,12 @@ final class MemberStarter {
     }
 
     /** Waits until a leader is known and this member has applied all committed entries. */
-    private void awaitReady(DataDirectory data, Replica replica, DataLossDetector formerLife, AuthServices callers)
+    private void awaitReady(
+            DataDirectory data, Replica replica, DataLossDetector dataLossDetector, AuthServices callers)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
         await(raft.awaitReady(), Awaited.LEADER, replica);
-        if (!formerLife.serves()) {
+        if (!dataLossDetector.serves()) {
             throw Bootstrap.dataIsGone(replica.memberId());
         }
         LOG.debug("leader known leader={}", Long.toHexString(raft.leadership().leaderMemberId()));
@@ -312,7 +312,7 @@ final class MemberStarter {
         Member self = new Member(
                 replica.memberId(), config.name(), texts(config.advertisePeerUrls()), texts(clientUrls), false);
         new MemberAttributesPublisher(
-                        replica.state().members(), replica.replicator()::submit, removal::isDone, closing::isDone)
+                        replica.state().members(), replica.proposer()::submit, removal::isDone, closing::isDone)
                 .publish(self, cluster.effective().founders());
     }
 
@@ -378,7 +378,7 @@ final class MemberStarter {
     }
 
     /** Reads whether this member has served from this data directory. Must run before peers can connect. */
-    private DataLossDetector formerLife(DataDirectory data, StateMachine state, boolean foundedAlone)
+    private DataLossDetector dataLossDetector(DataDirectory data, StateMachine state, boolean foundedAlone)
             throws IOException {
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
@@ -408,7 +408,7 @@ final class MemberStarter {
                 .withTransport(peers);
     }
 
-    private Proposer startReplicator(
+    private Proposer startProposer(
             long memberId,
             RaftNode raft,
             PeerNetwork peers,
@@ -417,7 +417,7 @@ final class MemberStarter {
             RequestMetrics metrics) {
         TimeoutCause timeouts = new TimeoutCause(raft, peers, memberId, config.electionTimeout());
         applier.onLeadership(timeouts::leadershipChanged);
-        Proposer replicator = closer.register(new Proposer(
+        Proposer proposer = closer.register(new Proposer(
                 raft,
                 peers,
                 own,
@@ -428,16 +428,16 @@ final class MemberStarter {
                 threads.replies(),
                 config.requestTimeout(),
                 metrics));
-        threads.repeat(RETRY_PAUSE, replicator::retryParked);
-        threads.repeat(Duration.ofMillis(500), () -> replicator.expire(System.nanoTime()));
+        threads.repeat(RETRY_PAUSE, proposer::retryParked);
+        threads.repeat(Duration.ofMillis(500), () -> proposer.expire(System.nanoTime()));
         ProposalService.register(raft, peers, config.maxRequestBytes());
-        return replicator;
+        return proposer;
     }
 
-    private void startParting(Replica replica) {
+    private void startRemovalMonitor(Replica replica) {
         MemberStore members = replica.state().members();
         RaftNode raft = replica.raft();
-        MemberRemovalMonitor parting = new MemberRemovalMonitor(
+        MemberRemovalMonitor removalMonitor = new MemberRemovalMonitor(
                 replica.memberId(),
                 members::removed,
                 raft::isNeeded,
@@ -445,7 +445,7 @@ final class MemberStarter {
                 replica.peers()::keep,
                 replica.peers()::forget,
                 this::removed);
-        threads.repeat(MemberRemovalMonitor.INTERVAL, parting::tick);
+        threads.repeat(MemberRemovalMonitor.INTERVAL, removalMonitor::tick);
     }
 
     /** @param foundsAlone whether the next start would contact no peer, and so could not detect the loss again */

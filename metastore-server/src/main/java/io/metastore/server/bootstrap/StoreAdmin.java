@@ -151,7 +151,7 @@ public final class StoreAdmin {
 
     /** Completes with false if the command had nothing left to do, such as revoking a lease that has just expired. */
     private CompletableFuture<Boolean> propose(Command command) {
-        return replica.replicator()
+        return replica.proposer()
                 .submit(new Command.Asked(Caller.MEMBER, command))
                 .thenApply(outcome -> {
                     if (!(outcome instanceof Outcome.Rejected rejected)) {

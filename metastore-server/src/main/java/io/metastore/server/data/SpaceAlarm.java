@@ -29,7 +29,7 @@ public final class SpaceAlarm {
     private final BooleanSupplier storageFull;
     private final long memberId;
     private final AtomicReference<@Nullable CompletableFuture<?>> raising = new AtomicReference<>();
-    /** Set from when it is logged until the alarm is agreed on: without a leader it is tried for each refused request. */
+    /** Set from when it is logged until the alarm is committed: without a leader it is tried for each refused request. */
     private final AtomicBoolean told = new AtomicBoolean();
 
     /**
@@ -86,16 +86,16 @@ public final class SpaceAlarm {
         if (isRaised()) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<Void> agreed = new CompletableFuture<>();
-        CompletableFuture<?> underWay = raising.compareAndExchange(null, agreed);
+        CompletableFuture<Void> committed = new CompletableFuture<>();
+        CompletableFuture<?> underWay = raising.compareAndExchange(null, committed);
         if (underWay != null) {
             return underWay;
         }
         if (isRaised()) {
             // It was on its way at the first look, and has arrived since.
             raising.set(null);
-            agreed.complete(null);
-            return agreed;
+            committed.complete(null);
+            return committed;
         }
         if (!told.getAndSet(true)) {
             LOG.warn(
@@ -113,12 +113,12 @@ public final class SpaceAlarm {
             raising.set(null);
             if (failure == null) {
                 told.set(false); // the next time it is news again
-                agreed.complete(null);
+                committed.complete(null);
             } else {
-                agreed.completeExceptionally(failure);
+                committed.completeExceptionally(failure);
             }
         });
-        return agreed;
+        return committed;
     }
 
     private boolean isRaised() {

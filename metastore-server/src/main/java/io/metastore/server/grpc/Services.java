@@ -182,7 +182,7 @@ public final class Services {
                 state.store(), parts.gate(), readers, parts.headers(), parts.access(), observers.requests());
         return new KvService(
                 state,
-                parts.replica().replicator(),
+                parts.replica().proposer(),
                 parts.gate(),
                 parts.headers(),
                 parts.space(),
@@ -199,7 +199,7 @@ public final class Services {
         StateMachine state = parts.replica().state();
         LeaseBound bound = new LeaseBound(state, parts.memory().heapBytes());
         return new LeaseService(new LeaseService.Parts(
-                parts.replica().replicator()::submit,
+                parts.replica().proposer()::submit,
                 parts.space()::check,
                 parts.leases(),
                 parts.expiry()::idsByRemaining,
@@ -224,8 +224,8 @@ public final class Services {
 
     private static MaintenanceService maintenanceService(Parts parts) {
         StateMachine state = parts.replica().state();
-        Downgrades downgrades = new Downgrades(
-                state.members(), parts.gate(), parts.replica().replicator()::submit, () -> parts.headers()
+        Downgrades downgrades =
+                new Downgrades(state.members(), parts.gate(), parts.replica().proposer()::submit, () -> parts.headers()
                         .at(state.store().currentRevision()));
         return new MaintenanceService(
                 parts.replica(),
@@ -247,7 +247,7 @@ public final class Services {
                 parts.passwords(),
                 new LoginBackoff(parts.config().bounds().wrongPasswords(), System::nanoTime, parts.random()),
                 parts.gate(),
-                parts.replica().replicator()::submit,
+                parts.replica().proposer()::submit,
                 parts.replica().state().store()::currentRevision,
                 parts.headers()));
     }

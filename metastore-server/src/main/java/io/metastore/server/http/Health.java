@@ -142,8 +142,8 @@ public final class Health {
     }
 
     String versionJson() {
-        String agreed = state.members().clusterVersion();
+        String committed = state.members().clusterVersion();
         return "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
-                .formatted(Version.ETCD, agreed.isEmpty() ? "not_decided" : agreed, Version.storage(agreed));
+                .formatted(Version.ETCD, committed.isEmpty() ? "not_decided" : committed, Version.storage(committed));
     }
 }

@@ -13,4 +13,4 @@ public record Replica(
         Applier applier,
         PeerNetwork peers,
         RaftNode raft,
-        Proposer replicator) {}
+        Proposer proposer) {}

@@ -54,7 +54,7 @@ class ProposerTest {
     }
 
     /** Nobody leads, so no other member is called. */
-    private Proposer replicator(RaftNode raft) {
+    private Proposer proposer(RaftNode raft) {
         return new Proposer(
                 raft,
                 null,
@@ -77,11 +77,11 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
-                Proposer replicator = replicator(raft)) {
+                Proposer proposer = proposer(raft)) {
             for (int i = 0; i < 100; i++) {
-                CompletableFuture<Outcome> outcome = replicator.submit(put);
-                replicator.expire(System.nanoTime() + TIMEOUT.toNanos());
-                replicator.retryParked();
+                CompletableFuture<Outcome> outcome = proposer.submit(put);
+                proposer.expire(System.nanoTime() + TIMEOUT.toNanos());
+                proposer.retryParked();
 
                 assertThatThrownBy(outcome::get)
                         .cause()
@@ -107,15 +107,15 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
-                Proposer replicator = replicator(raft)) {
+                Proposer proposer = proposer(raft)) {
             own.add(waiting);
-            assertThatThrownBy(replicator.submit(new Command.RemoveMember(AWAY))::get)
+            assertThatThrownBy(proposer.submit(new Command.RemoveMember(AWAY))::get)
                     .cause()
                     .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
                             .isEqualTo(EtcdError.TOO_MANY_REQUESTS));
 
             own.remove(waiting);
-            assertThat(replicator.submit(new Command.RemoveMember(AWAY))).isNotDone();
+            assertThat(proposer.submit(new Command.RemoveMember(AWAY))).isNotDone();
         }
     }
 
@@ -125,8 +125,8 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
-                Proposer replicator = replicator(raft)) {
-            assertThat(replicator.submitAsLeader(new Command.NoOp(), 1)).isCompletedExceptionally();
+                Proposer proposer = proposer(raft)) {
+            assertThat(proposer.submitAsLeader(new Command.NoOp(), 1)).isCompletedExceptionally();
         }
     }
 
@@ -136,11 +136,11 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             RaftNode raft = start(state);
-            try (Proposer replicator = replicator(raft)) {
+            try (Proposer proposer = proposer(raft)) {
                 raft.close();
 
-                CompletableFuture<Outcome> outcome = replicator.submit(new Command.RemoveMember(AWAY));
-                replicator.expire(System.nanoTime() + TIMEOUT.toNanos());
+                CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(AWAY));
+                proposer.expire(System.nanoTime() + TIMEOUT.toNanos());
 
                 assertThatThrownBy(outcome::get)
                         .cause()
@@ -156,11 +156,11 @@ class ProposerTest {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             RaftNode raft = start(state);
-            Proposer replicator = replicator(raft);
-            replicator.close();
+            Proposer proposer = proposer(raft);
+            proposer.close();
             raft.close();
 
-            CompletableFuture<Outcome> outcome = replicator.submit(new Command.RemoveMember(AWAY));
+            CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(AWAY));
             assertThatThrownBy(outcome::get).cause().isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(
                             failure.error())
                     .isEqualTo(EtcdError.STOPPED));

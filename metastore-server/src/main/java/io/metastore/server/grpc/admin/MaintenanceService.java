@@ -54,7 +54,7 @@ import java.util.function.BooleanSupplier;
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     private final StateMachine state;
     private final RaftNode raft;
-    private final Proposer replicator;
+    private final Proposer proposer;
     private final ReadGate gate;
     private final Executor readers;
     private final Executor admin;
@@ -79,7 +79,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             BooleanSupplier learner) {
         this.state = replica.state();
         this.raft = replica.raft();
-        this.replicator = replica.replicator();
+        this.proposer = replica.proposer();
         this.gate = gate;
         this.readers = readers;
         this.admin = admin;
@@ -145,7 +145,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     return;
                 }
                 Command command = access.asked(Credentials.current(), new Command.Alarm(request));
-                replicator.submit(command).whenComplete((outcome, failure) -> {
+                proposer.submit(command).whenComplete((outcome, failure) -> {
                     if (failure != null) {
                         client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
                     } else {
@@ -204,7 +204,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> client) {
         runOn(defrag, client, () -> {
             try {
-                new Defragmenter(state, raft, replicator::submitNothing).defragment();
+                new Defragmenter(state, raft, proposer::submitNothing).defragment();
                 client.onNext(DefragmentResponse.getDefaultInstance());
                 client.onCompleted();
             } catch (IOException failure) {

@@ -143,11 +143,11 @@ final class Logins {
                     .build());
         }
         return parts.submit().apply(new Command.LogIn(user, token)).thenApply(outcome -> {
-            Outcome.Applied agreed = outcome.orThrow();
+            Outcome.Applied committed = outcome.orThrow();
             try {
                 return AuthenticateResponse.newBuilder()
-                        .mergeFrom(agreed.body().toByteArray())
-                        .setHeader(parts.headers().at(agreed.revision()))
+                        .mergeFrom(committed.body().toByteArray())
+                        .setHeader(parts.headers().at(committed.revision()))
                         .build();
             } catch (InvalidProtocolBufferException ours) {
                 throw new IllegalStateException(ours);

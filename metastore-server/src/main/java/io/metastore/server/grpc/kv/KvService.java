@@ -53,7 +53,7 @@ public final class KvService {
     private final MvccStore store;
     private final DeletionBound deletions;
     private final AlarmStore alarms;
-    private final Proposer replicator;
+    private final Proposer proposer;
     private final ReadGate gate;
     private final ResponseHeaders headers;
     private final SpaceAlarm space;
@@ -66,7 +66,7 @@ public final class KvService {
 
     public KvService(
             StateMachine state,
-            Proposer replicator,
+            Proposer proposer,
             ReadGate gate,
             ResponseHeaders headers,
             SpaceAlarm space,
@@ -80,7 +80,7 @@ public final class KvService {
         this.traffic = traffic;
         this.store = state.store();
         this.deletions = deletions;
-        this.replicator = replicator;
+        this.proposer = proposer;
         this.gate = gate;
         this.headers = headers;
         this.space = space;
@@ -154,9 +154,9 @@ public final class KvService {
 
     private void propose(Command command, double deletion, Answer answer) {
         if (deletion > SMALL_DELETION) {
-            replicator.submitAlone(command, new Replying(answer));
+            proposer.submitAlone(command, new Replying(answer));
         } else {
-            replicator.submit(command, new Replying(answer));
+            proposer.submit(command, new Replying(answer));
         }
     }
 
@@ -167,7 +167,7 @@ public final class KvService {
      */
     private void submitAsked(AuthState auth, Command command, double deletion, Answer answer) {
         Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
-        if (refusal(auth, asked) == null || replicator.isTooLarge(asked)) {
+        if (refusal(auth, asked) == null || proposer.isTooLarge(asked)) {
             propose(asked, deletion, answer);
             return;
         }
@@ -219,7 +219,7 @@ public final class KvService {
      * Responds only after the alarm is committed, so that the client sees it when it lists alarms.
      */
     private void refuseForSpace(Answer answer) {
-        space.raise().whenComplete((agreed, failure) -> answer.fail(EtcdError.NO_SPACE.exception()));
+        space.raise().whenComplete((committed, failure) -> answer.fail(EtcdError.NO_SPACE.exception()));
     }
 
     private void deleteRange(DeleteRangeRequest request, Answer answer) {
@@ -255,7 +255,7 @@ public final class KvService {
             access.requireAdmin(answer.credentials());
             command = access.asked(answer.credentials(), command);
         }
-        replicator.submit(command, new OutcomeListener() {
+        proposer.submit(command, new OutcomeListener() {
             @Override
             public void applied(Outcome outcome) {
                 if (outcome instanceof Outcome.Applied applied && request.getPhysical()) {

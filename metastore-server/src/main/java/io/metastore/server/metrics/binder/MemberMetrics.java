@@ -140,11 +140,11 @@ public final class MemberMetrics {
         metrics.gauge(
                 "etcd_server_proposals_pending",
                 "The current number of pending proposals to commit.",
-                replica.replicator()::pendingCommands);
+                replica.proposer()::pendingCommands);
         metrics.counter(
                 "etcd_server_proposals_failed_total",
                 "The total number of failed proposals seen.",
-                replica.replicator()::failedCommands);
+                replica.proposer()::failedCommands);
         metrics.gauge(
                 "etcd_server_snapshot_apply_in_progress_total",
                 "1 if the server is applying the incoming snapshot. 0 if none.",

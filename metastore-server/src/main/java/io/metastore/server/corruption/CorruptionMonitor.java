@@ -100,14 +100,14 @@ public final class CorruptionMonitor {
                         })));
     }
 
-    /** When everything is applied here that was committed before. */
+    /** Completes when this member has applied all entries committed so far. */
     private CompletableFuture<Void> applied() {
         CompletableFuture<Void> applied = new CompletableFuture<>();
         raft.reads().pass(() -> applied.complete(null), applied::completeExceptionally);
         return applied;
     }
 
-    /** The newest first: if all have that one and agree, they committed those before it too. */
+    /** The newest first: if all have that one and agree, they agree on the earlier ones too. */
     private CompletableFuture<Void> compactions(Iterator<KvHash> newestFirst) {
         if (!newestFirst.hasNext()) {
             return CompletableFuture.completedFuture(null);

@@ -7,7 +7,7 @@ import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.SnapshotWork;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.metrics.RequestMetrics;
-import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandCodec;
@@ -223,7 +223,7 @@ public final class Applier implements ReplicatedStateMachine {
 
     @Override
     public boolean isImmutable(String fileName) {
-        return RocksEngine.isImmutable(fileName);
+        return KvEngine.isImmutable(fileName);
     }
 
     @Override

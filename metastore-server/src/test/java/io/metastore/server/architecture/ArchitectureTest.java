@@ -80,6 +80,16 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAPackage("org.rocksdb..");
 
+    /** The in-memory engine must run without rocksdbjni, which loading RocksEngine requires. */
+    @ArchTest
+    static final ArchRule onlyCodeThatOpensTheDiskEngineNamesIt = noClasses()
+            .that()
+            .resideOutsideOfPackages(
+                    "io.metastore.storage.engine", "io.metastore.server.bootstrap", "io.metastore.server.backup")
+            .should()
+            .dependOnClassesThat()
+            .haveSimpleName("RocksEngine");
+
     @ArchTest
     static final ArchRule raftKnowsNoKeys = noClasses()
             .that()

@@ -78,4 +78,9 @@ public interface KvEngine extends EngineReader, AutoCloseable {
      */
     @Override
     void close();
+
+    /** Whether a checkpoint file of this name never changes once it is written. Works without rocksdbjni. */
+    static boolean isImmutable(String fileName) {
+        return fileName.endsWith(".sst") || fileName.endsWith(".blob");
+    }
 }

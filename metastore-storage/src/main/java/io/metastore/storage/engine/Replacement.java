@@ -72,7 +72,7 @@ final class Replacement {
 
     private static void copy(Path from, Path to) throws IOException {
         String name = from.getFileName().toString();
-        if (RocksEngine.isImmutable(name)) {
+        if (KvEngine.isImmutable(name)) {
             try {
                 Files.createLink(to, from);
                 return;

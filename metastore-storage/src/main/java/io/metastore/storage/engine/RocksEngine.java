@@ -64,11 +64,6 @@ public final class RocksEngine implements KvEngine {
         }
     }
 
-    /** Whether RocksDB never changes a file of this name once it is written. */
-    public static boolean isImmutable(String fileName) {
-        return fileName.endsWith(".sst") || fileName.endsWith(".blob");
-    }
-
     @Override
     public byte @Nullable [] get(Bucket bucket, byte[] key) {
         guard.enter();

@@ -136,17 +136,31 @@ public final class AuthState {
         return !enabled || mayTouch(user, range, false);
     }
 
+    /** The sorted, disjoint ranges for which {@link #mayRead} holds. */
+    public List<KeyRange> readableRanges(String user) {
+        if (mayRead(user, KeyRange.ALL)) {
+            return List.of(KeyRange.ALL);
+        }
+        Rights known = rightsOf(user);
+        return known == null ? List.of() : known.permissions().readableRanges();
+    }
+
     private boolean mayTouch(String name, KeyRange range, boolean write) {
+        Rights known = rightsOf(name);
+        return known != null && known.allow(range, write);
+    }
+
+    private @Nullable Rights rightsOf(String name) {
         Rights known = rights.get(name);
         if (known == null) {
             User user = users.get(name);
             if (user == null) {
-                return false;
+                return null;
             }
             known = new Rights(user.getRolesList().contains(Names.ROOT), permissionsOf(user));
             rights.put(name, known);
         }
-        return known.allow(range, write);
+        return known;
     }
 
     /** A role that does not exist grants nothing. */

@@ -45,6 +45,10 @@ final class KeySet {
         return secondEndsLater ? new KeyRange(first.start(), secondEnd) : first;
     }
 
+    List<KeyRange> ranges() {
+        return List.copyOf(byStart.values());
+    }
+
     /** Whether all of the range is in the set. Of a range without keys, its start must be. */
     boolean contains(KeyRange range) {
         Map.Entry<Key, KeyRange> candidate = byStart.floorEntry(range.start());

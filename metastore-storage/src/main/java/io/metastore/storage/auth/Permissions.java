@@ -32,6 +32,10 @@ final class Permissions {
         this.writable = new KeySet(writes);
     }
 
+    List<KeyRange> readableRanges() {
+        return readable.ranges();
+    }
+
     boolean allowRead(KeyRange range) {
         return readable.contains(range);
     }

@@ -1,0 +1,168 @@
+package io.metastore.storage.mvcc;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Presents the key space as a tree. A listing seeks past each child's subtree and takes its key count from {@link
+ * KeyCounts}, so it reads a bounded number of live keys per child. Thread-safe; may block on disk I/O.
+ */
+public final class KeyBrowser {
+    /** The size of a range with more keys is estimated. */
+    private static final int MAX_MEASURED_KEYS = 256;
+
+    private static final int SAMPLED_BLOCKS = 16;
+    private static final int SAMPLES_PER_BLOCK = 16;
+    /** A page ends early once its names reach this total size. */
+    private static final int PAGE_NAME_BYTES = 1 << 20;
+
+    /**
+     * A key, or a prefix that ends with the delimiter.
+     *
+     * @param bytes the encoded size of the current versions: keys, values and metadata
+     * @param bytesExact false if {@code bytes} is extrapolated from a sample
+     */
+    public record Child(Key name, boolean isPrefix, long keys, long bytes, boolean bytesExact) {}
+
+    /**
+     * Children in key order, at one revision.
+     *
+     * @param next the start of the next page; null on the last one
+     */
+    public record Page(List<Child> children, @Nullable Key next) {}
+
+    private final MvccStore store;
+
+    public KeyBrowser(MvccStore store) {
+        this.store = store;
+    }
+
+    /**
+     * Lists the children of a prefix.
+     *
+     * @param delimiter empty for a flat list
+     * @param from empty, or the previous page's {@link Page#next}
+     * @param visible sorted, disjoint ranges; other keys contribute no name, count or size
+     */
+    public Page list(Key prefix, Key delimiter, Key from, int limit, List<KeyRange> visible) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit must be positive: " + limit);
+        }
+        List<KeyRange> level = intersect(visible, KeyRange.ofPrefix(prefix));
+        return store.read(current -> {
+            PublishedView view = new PublishedView(store, current.revision(), current.revision());
+            List<Child> children = new ArrayList<>();
+            long nameBytes = 0;
+            Head head = seek(view, level, from);
+            while (head != null) {
+                Key subtree = subtreeOf(head.key(), prefix.length(), delimiter);
+                Child child = subtree == null
+                        ? new Child(head.key(), false, 1, head.keyValueLength(), true)
+                        : measure(view, subtree, level);
+                children.add(child);
+                nameBytes += child.name().length();
+                Key end = subtree == null
+                        ? head.key().successor()
+                        : KeyRange.ofPrefix(subtree).end();
+                head = end == null ? null : seek(view, level, end);
+                if (head != null && (children.size() == limit || nameBytes >= PAGE_NAME_BYTES)) {
+                    return new Page(children, shortestSeparator(child.name(), head.key()));
+                }
+            }
+            return new Page(children, null);
+        });
+    }
+
+    /** The revision that deleted the key; 0 if the key is live or has no tombstone. */
+    public long deletionRevision(Key key) {
+        return store.read(view -> {
+            Head newest = store.keys().newestMetadata(key);
+            long revision =
+                    newest != null && newest.isTombstone() ? newest.record().main() : 0;
+            return revision <= view.revision() ? revision : 0;
+        });
+    }
+
+    private static @Nullable Head seek(PublishedView view, List<KeyRange> ranges, Key from) {
+        for (KeyRange range : intersect(ranges, new KeyRange(from, null))) {
+            Head head = view.heads(range, false).next();
+            if (head != null) {
+                return head;
+            }
+        }
+        return null;
+    }
+
+    private Child measure(PublishedView view, Key prefix, List<KeyRange> visible) {
+        long keys = 0;
+        long bytes = 0;
+        boolean exact = true;
+        for (KeyRange range : intersect(visible, KeyRange.ofPrefix(prefix))) {
+            HeadSource.Heads heads = view.heads(range, false);
+            LongSummaryStatistics sizes = new LongSummaryStatistics();
+            Head head = heads.next();
+            for (; head != null && sizes.getCount() < MAX_MEASURED_KEYS; head = heads.next()) {
+                sizes.accept(head.keyValueLength());
+            }
+            keys += sizes.getCount();
+            bytes += sizes.getSum();
+            if (head != null) {
+                KeyRange rest = new KeyRange(head.key(), range.end());
+                long count = view.count(rest);
+                keys += count;
+                bytes += Math.round(count * sampleMeanSize(rest, sizes.getAverage()));
+                exact = false;
+            }
+        }
+        return new Child(prefix, true, keys, bytes, exact);
+    }
+
+    /** Samples evenly spaced blocks. Returns {@code fallback} if it finds only tombstones. */
+    private double sampleMeanSize(KeyRange range, double fallback) {
+        BlockCopy blocks = store.counts().copy(range, store::currentRevision);
+        LongSummaryStatistics sizes = new LongSummaryStatistics();
+        int stride = 1 + blocks.size() / SAMPLED_BLOCKS;
+        for (int block = stride / 2; block < blocks.size(); block += stride) {
+            KeyRange part = range.intersect(new KeyRange(blocks.start(block), blocks.end(block)));
+            if (part.isEmpty()) {
+                continue;
+            }
+            try (CurrentKeys.Scan scan = store.keys().scan(part, false)) {
+                for (int i = 0; i < SAMPLES_PER_BLOCK && scan.next(); i++) {
+                    store.checkSettled();
+                    RecordHeader record = scan.record();
+                    if (!record.tombstone()) {
+                        sizes.accept(record.keyValueBytes());
+                    }
+                }
+            }
+        }
+        return sizes.getCount() == 0 ? fallback : sizes.getAverage();
+    }
+
+    /** The key up to and including the first delimiter at or after {@code offset}; null if there is none. */
+    private static @Nullable Key subtreeOf(Key key, int offset, Key delimiter) {
+        int length = delimiter.length();
+        for (int end = offset + length; length > 0 && end <= key.length(); end++) {
+            if (Arrays.equals(key.bytes(), end - length, end, delimiter.bytes(), 0, length)) {
+                return Key.of(Arrays.copyOf(key.bytes(), end));
+            }
+        }
+        return null;
+    }
+
+    /** The shortest prefix of {@code next} that sorts after {@code previous}. */
+    private static Key shortestSeparator(Key previous, Key next) {
+        return Key.of(Arrays.copyOf(next.bytes(), Arrays.mismatch(previous.bytes(), next.bytes()) + 1));
+    }
+
+    private static List<KeyRange> intersect(List<KeyRange> ranges, KeyRange bounds) {
+        return ranges.stream()
+                .map(bounds::intersect)
+                .filter(range -> !range.isEmpty())
+                .toList();
+    }
+}

@@ -1,0 +1,142 @@
+package io.metastore.storage.mvcc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import com.google.protobuf.ByteString;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.KeyBrowser.Child;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class KeyBrowserTest {
+    private static final Key EMPTY = Key.of("");
+    private static final byte[] ALPHABET = {0, '/', '0', (byte) 0xff};
+
+    @Property(tries = 200)
+    void pagesEqualAScanOfTheVisibleKeys(@ForAll long seed) {
+        Random random = new Random(seed);
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        store.apply(txn -> {
+            for (int i = random.nextInt(3000); i > 0; i--) {
+                txn.put(key(random, 1 + random.nextInt(8)), ByteString.copyFrom(new byte[random.nextInt(50)]), 0);
+            }
+        });
+        store.apply(txn -> txn.deleteRange(KeyRange.ofPrefix(key(random, 2)), null));
+        List<Key> bounds = Stream.generate(() -> key(random, 3))
+                .distinct()
+                .limit(3)
+                .sorted()
+                .toList();
+        List<KeyRange> visible = List.of(new KeyRange(bounds.get(0), bounds.get(1)), new KeyRange(bounds.get(2), null));
+        Key prefix = key(random, random.nextInt(2));
+        Key delimiter = key(random, random.nextInt(3));
+        Map<Key, List<Integer>> sizes = new TreeMap<>();
+        store.mvcc.read(view -> view.forEachHead(KeyRange.ofPrefix(prefix), head -> {
+            if (visible.stream().anyMatch(range -> range.contains(head.key()))) {
+                int at = delimiter.length() == 0 ? -1 : text(head.key()).indexOf(text(delimiter), prefix.length());
+                Key name = at < 0 ? head.key() : Key.of(Arrays.copyOf(head.key().bytes(), at + delimiter.length()));
+                sizes.computeIfAbsent(name, absent -> new ArrayList<>()).add(head.keyValue().length);
+            }
+            return true;
+        }));
+
+        List<Child> children = new ArrayList<>();
+        for (Key from = EMPTY; from != null; ) {
+            KeyBrowser.Page page = new KeyBrowser(store.mvcc).list(prefix, delimiter, from, 7, visible);
+            assertThat(page.children()).hasSizeLessThanOrEqualTo(7);
+            children.addAll(page.children());
+            from = page.next();
+        }
+
+        assertThat(children.stream().map(Child::name).toList()).isEqualTo(List.copyOf(sizes.keySet()));
+        for (Child child : children) {
+            List<Integer> expected = sizes.get(child.name());
+            assertThat(child.keys()).isEqualTo(expected.size());
+            assertThat(child.bytes())
+                    .isCloseTo(
+                            expected.stream().mapToLong(size -> size).sum(),
+                            withinPercentage(child.bytesExact() ? 0 : 50));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {5_000, 50_000})
+    void engineReadsDoNotGrowWithTheSubtrees(int keysPerChild) {
+        InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
+        StoreFixture store = new StoreFixture(engine);
+        for (String child : List.of("a/", "b/", "deleted/", "e/")) {
+            fill(store, child, keysPerChild, 1);
+        }
+        store.deleteRange("d", "e");
+        store.reopen();
+        AtomicInteger reads = new AtomicInteger();
+        engine.onEachRecord = reads::incrementAndGet;
+        engine.beforeGet = reads::incrementAndGet;
+
+        assertThat(topLevel(store, KeyRange.ALL)).hasSize(3).allMatch(child -> child.keys() == keysPerChild);
+        assertThat(reads.get()).isBetween(3, 4_500);
+    }
+
+    @Test
+    void estimateSamplesTheWholeSubtreeButNoHiddenKey() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        fill(store, "p/a", 4000, 80);
+        fill(store, "p/b", 4000, 1980);
+
+        assertThat(topLevel(store, KeyRange.ALL).get(0).bytes()).isCloseTo(8_400_000, withinPercentage(15));
+        assertThat(topLevel(store, KeyRange.ofPrefix(Key.of("p/a"))).get(0).bytes())
+                .isCloseTo(400_000, withinPercentage(5));
+    }
+
+    @Test
+    void onlyADeletedKeyHasADeletionRevision() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        store.put("deleted", "v");
+        long deletion = store.delete("deleted");
+        store.put("live", "v");
+
+        assertThat(Stream.of("deleted", "live", "absent")
+                        .map(Key::of)
+                        .map(new KeyBrowser(store.mvcc)::deletionRevision))
+                .containsExactly(deletion, 0L, 0L);
+    }
+
+    private static List<Child> topLevel(StoreFixture store, KeyRange visible) {
+        return new KeyBrowser(store.mvcc)
+                .list(EMPTY, Key.of("/"), EMPTY, 100, List.of(visible))
+                .children();
+    }
+
+    private static void fill(StoreFixture store, String prefix, int keys, int valueBytes) {
+        store.apply(txn -> {
+            for (int i = 0; i < keys; i++) {
+                txn.put(Key.of(prefix + i), ByteString.copyFrom(new byte[valueBytes]), 0);
+            }
+        });
+    }
+
+    private static Key key(Random random, int length) {
+        byte[] bytes = new byte[length];
+        for (int i = 0; i < length; i++) {
+            bytes[i] = ALPHABET[random.nextInt(ALPHABET.length)];
+        }
+        return Key.of(bytes);
+    }
+
+    private static String text(Key key) {
+        return new String(key.bytes(), StandardCharsets.ISO_8859_1);
+    }
+}

@@ -4,8 +4,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.raft.RaftNode;
+import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.console.Console;
 import io.metastore.server.diagnostics.sampling.Traffic;
 import io.metastore.server.diagnostics.slowlog.SlowCalls;
 import io.metastore.server.diagnostics.stats.StatsEndpoint;
@@ -48,6 +50,7 @@ final class ClientServerFactory {
     private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
     private static final int READ_QUEUE = 10_000;
     private static final int DEFRAG_QUEUE = 64;
+    private static final int CONSOLE_QUEUE = 256;
 
     private final ServerConfig config;
     private final Replica replica;
@@ -183,10 +186,16 @@ final class ClientServerFactory {
                 memory.responseBytes());
         StatsEndpoint stats = new StatsEndpoint(
                 callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
-        GrpcServer.Front front = new GrpcServer.Front(
-                listeners.tls(),
-                HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text),
-                HttpEndpoint.ofMetrics(health, scrapes::text));
+        HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
+        PeerStatus peerStatus =
+                new PeerStatus(replica, () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"));
+        if (config.http().console()) {
+            Console.Sources sources = new Console.Sources(replica, peerStatus, background.leases(), scrapes, traffic);
+            http = http.with(
+                    new Console(sources, callers.access(), gateway, threads.pool("console", 2, CONSOLE_QUEUE)));
+        }
+        GrpcServer.Front front =
+                new GrpcServer.Front(listeners.tls(), http, HttpEndpoint.ofMetrics(health, scrapes::text));
         GrpcServer.Settings settings = new GrpcServer.Settings(
                 threads.prefix(),
                 listeners.clients().listeners(),

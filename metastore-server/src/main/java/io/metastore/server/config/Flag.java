@@ -498,6 +498,7 @@ public enum Flag {
             "max-wrong-passwords",
             "20",
             "Failed logins per address or user before attempts are limited to one per second; 0 is unlimited."),
+    ENABLE_CONSOLE(METASTORE, BOOL, "enable-console", "false", "Serve the web console at /console/ on client ports."),
     TRAFFIC_SAMPLING(
             METASTORE,
             UINT,

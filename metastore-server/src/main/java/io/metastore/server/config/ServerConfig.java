@@ -271,7 +271,8 @@ public record ServerConfig(
                 new HttpAccess(
                         names(options.get(Flag.CORS)),
                         names(options.get(Flag.HOST_WHITELIST)),
-                        typed.bool(Flag.ENABLE_GRPC_GATEWAY)),
+                        typed.bool(Flag.ENABLE_GRPC_GATEWAY),
+                        typed.bool(Flag.ENABLE_CONSOLE)),
                 FrontDoor.from(typed, listenClient, directory, certYears),
                 PeerDoor.from(typed, listenPeer, directory, certYears),
                 Monitoring.from(options),

@@ -62,8 +62,8 @@ record CallHeaders(Metadata metadata, CallOptions options) {
     }
 
     /** Tells the services for whom the call is made. */
-    CallHeaders from(SocketAddress client) {
-        Origin.tell(metadata, client, "gateway");
+    CallHeaders from(SocketAddress client, String via) {
+        Origin.tell(metadata, client, via);
         return this;
     }
 

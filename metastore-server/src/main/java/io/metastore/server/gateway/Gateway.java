@@ -2,6 +2,7 @@ package io.metastore.server.gateway;
 
 import io.grpc.Channel;
 import io.netty.channel.ChannelHandler;
+import java.util.Set;
 
 /**
  * The JSON gateway. It calls this member's services over an in-process channel, so all the usual
@@ -10,6 +11,9 @@ import io.netty.channel.ChannelHandler;
 public final class Gateway {
     /** As in requests over gRPC. */
     static final int MAX_MESSAGE_DEPTH = 300;
+
+    /** Names the gateway in the audit log and in client statistics. */
+    static final String VIA = "gateway";
 
     private final Parts parts;
 
@@ -50,6 +54,18 @@ public final class Gateway {
      */
     public ChannelHandler newHandler() {
         return new GatewayHandler(parts);
+    }
+
+    /**
+     * Creates a handler that serves selected routes under another path, without WebSockets.
+     *
+     * @param root the path in front of {@code /v3/}
+     * @param uris the exact request targets to serve, including the root
+     * @param via names the caller in the audit log and in client statistics
+     */
+    public ChannelHandler newHandler(String root, Set<String> uris, String via) {
+        return new GatewayHandler(
+                parts, root, request -> uris.contains(request.uri()) && !WebSocketCalls.isUpgrade(request), via);
     }
 
     /**

@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.util.ReferenceCountUtil;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,9 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     static final String PATH_PREFIX = "/v3/";
 
     private final Gateway.Parts parts;
+    private final String root;
+    private final Predicate<HttpRequest> serves;
+    private final String via;
     private boolean passing;
     private @Nullable GatewayCall call;
     private @Nullable HttpResponseWriter answer;
@@ -32,13 +36,20 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private boolean bodyless;
 
     GatewayHandler(Gateway.Parts parts) {
+        this(parts, "", GatewayHandler::isOurs, Gateway.VIA);
+    }
+
+    GatewayHandler(Gateway.Parts parts, String root, Predicate<HttpRequest> serves, String via) {
         this.parts = parts;
+        this.root = root;
+        this.serves = serves;
+        this.via = via;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request) {
-            passing = request.decoderResult().isFailure() || !isOurs(request);
+            passing = request.decoderResult().isFailure() || !serves.test(request);
         }
         if (passing || !(message instanceof HttpRequest || message instanceof HttpContent)) {
             context.fireChannelRead(message);
@@ -77,7 +88,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         }
         HttpResponseWriter newAnswer = new HttpResponseWriter(context, request);
         answer = newAnswer;
-        Route route = Routes.ofEtcd().at(pathOf(request));
+        Route route = Routes.ofEtcd().at(pathOf(request).substring(root.length()));
         String override = CallHeaders.methodOverride(request.headers());
         boolean post = request.method().name().equals("POST");
         bodyless = post && override != null;
@@ -88,7 +99,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         } else {
             try {
                 CallHeaders headers =
-                        CallHeaders.of(request.headers()).from(context.channel().remoteAddress());
+                        CallHeaders.of(request.headers()).from(context.channel().remoteAddress(), via);
                 call = new GatewayCall(parts, route, headers, newAnswer, context.executor());
                 call.start();
             } catch (JsonException malformed) {

@@ -73,7 +73,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
         }
         Route route = Routes.ofEtcd().at(GatewayHandler.pathOf(request));
         CallHeaders headers =
-                CallHeaders.ofToken(authorization(request)).from(http.channel().remoteAddress());
+                CallHeaders.ofToken(authorization(request)).from(http.channel().remoteAddress(), Gateway.VIA);
         ChannelPipeline pipeline = http.pipeline();
         handshaker.handshake(http.channel(), full).addListener(done -> {
             if (!done.isSuccess()) {

@@ -48,16 +48,19 @@ final class AccessController extends ChannelDuplexHandler {
 
     private final Set<String> origins;
     private final Set<String> hosts;
+    private final @Nullable Site site;
     private @Nullable String origin;
     private boolean swallowing;
 
     /**
      * @param origins that may call from a browser; empty or with an asterisk: all
      * @param hosts by which the server may be addressed; likewise
+     * @param site gets no CORS headers
      */
-    AccessController(Set<String> origins, Set<String> hosts) {
+    AccessController(Set<String> origins, Set<String> hosts, @Nullable Site site) {
         this.origins = origins;
         this.hosts = hosts;
+        this.site = site;
     }
 
     @Override
@@ -104,8 +107,9 @@ final class AccessController extends ChannelDuplexHandler {
             refusal.headers().set("X-Content-Type-Options", "nosniff");
             return refusal;
         }
-        origin = allowedOrigin(request.headers());
-        if (request.method().equals(HttpMethod.OPTIONS)) {
+        boolean cors = site == null || !site.serves(request.uri());
+        origin = cors ? allowedOrigin(request.headers()) : null;
+        if (cors && request.method().equals(HttpMethod.OPTIONS)) {
             return new DefaultFullHttpResponse(request.protocolVersion(), HttpResponseStatus.OK, Unpooled.EMPTY_BUFFER);
         }
         String clean = CleanPath.of(path);

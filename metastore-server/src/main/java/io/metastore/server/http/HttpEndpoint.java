@@ -36,12 +36,17 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     private final @Nullable HttpAccess access;
 
     private final @Nullable Supplier<ChannelHandler> gateway;
+    private final @Nullable Site site;
 
     private HttpEndpoint(
-            RequestHandler handler, @Nullable HttpAccess access, @Nullable Supplier<ChannelHandler> gateway) {
+            RequestHandler handler,
+            @Nullable HttpAccess access,
+            @Nullable Supplier<ChannelHandler> gateway,
+            @Nullable Site site) {
         this.handler = handler;
         this.access = access;
         this.gateway = gateway;
+        this.site = site;
     }
 
     /**
@@ -56,14 +61,19 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
             Supplier<ChannelHandler> gateway,
             Reports reports,
             Supplier<CompletableFuture<String>> metrics) {
-        return new HttpEndpoint(new RequestHandler(health, metrics, reports), access, gateway);
+        return new HttpEndpoint(new RequestHandler(health, metrics, reports), access, gateway, null);
     }
 
     /**
      * Serves only metrics and health, for {@code --listen-metrics-urls}.
      */
     public static HttpEndpoint ofMetrics(Health health, Supplier<CompletableFuture<String>> metrics) {
-        return new HttpEndpoint(new RequestHandler(health, metrics, null), null, null);
+        return new HttpEndpoint(new RequestHandler(health, metrics, null), null, null, null);
+    }
+
+    /** Returns a client endpoint that also serves the site. */
+    public HttpEndpoint with(Site site) {
+        return new HttpEndpoint(handler, access, gateway, site);
     }
 
     @Override
@@ -78,7 +88,10 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     private void serve(Channel channel) {
         channel.pipeline().addLast(new HttpDeadlines());
         if (access != null && gateway != null) {
-            channel.pipeline().addLast(new AccessController(access.corsOrigins(), access.hostWhitelist()));
+            channel.pipeline().addLast(new AccessController(access.corsOrigins(), access.hostWhitelist(), site));
+            if (site != null) {
+                site.addHandlers(channel.pipeline());
+            }
             if (access.gateway()) {
                 channel.pipeline().addLast(gateway.get());
             }

@@ -28,6 +28,7 @@ public final class Metrics {
     public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
     private final Map<String, Histograms> histograms = new ConcurrentHashMap<>();
+    private final Map<String, DoubleSupplier> unlabelledGauges = new ConcurrentHashMap<>();
     private final ChangingSeries changing = new ChangingSeries();
     /** Null until the first scrape. Accessed only within {@link ChangingSeries#whileFresh}. */
     private @Nullable PrometheusMeterRegistry registry;
@@ -56,10 +57,18 @@ public final class Metrics {
      * @param labels alternating names and values
      */
     public void gauge(String name, String help, DoubleSupplier value, String... labels) {
+        if (labels.length == 0) {
+            unlabelledGauges.putIfAbsent(name, value);
+        }
         changing.addOnce(() -> Gauge.builder(name, value::getAsDouble)
                 .description(help)
                 .tags(labels)
                 .register(registry()));
+    }
+
+    /** Reads an unlabelled gauge without a scrape; NaN if it is not registered. */
+    public double gaugeValue(String name) {
+        return unlabelledGauges.getOrDefault(name, () -> Double.NaN).getAsDouble();
     }
 
     /** Registers a counter. Labels are alternating names and values. */

@@ -108,6 +108,11 @@ public final class Access {
         requireAdmin(Credentials.ofAuthorization(authorization));
     }
 
+    /** Identifies the caller of an HTTP request by its token. Anonymous while auth is disabled. */
+    public Caller callerOfHeader(@Nullable String authorization, AuthState auth) {
+        return auth.enabled() ? callerOf(Credentials.ofAuthorization(authorization), auth) : Caller.NOBODY;
+    }
+
     public void requireUser(Credentials credentials) {
         AuthState auth = store.state();
         if (auth.enabled()) {

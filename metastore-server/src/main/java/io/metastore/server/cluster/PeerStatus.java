@@ -1,0 +1,58 @@
+package io.metastore.server.cluster;
+
+import io.metastore.server.replication.Replica;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.DoubleSupplier;
+
+/** Exchanges status reports between members on demand. Every member responds, so that any one can run the console. */
+public final class PeerStatus {
+    private static final String METHOD = "Status";
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    /**
+     * A member's status. It is sent as two big-endian 8-byte fields; a receiver ignores further bytes.
+     *
+     * @param backupAgeSeconds NaN unless the member writes a continuous backup
+     */
+    public record Report(long appliedIndex, double backupAgeSeconds) {
+        private byte[] encode() {
+            return ByteBuffer.allocate(Long.BYTES + Double.BYTES)
+                    .putLong(appliedIndex)
+                    .putDouble(backupAgeSeconds)
+                    .array();
+        }
+
+        private static Report decode(byte[] body) {
+            ByteBuffer fields = ByteBuffer.wrap(body);
+            return new Report(fields.getLong(), fields.getDouble());
+        }
+    }
+
+    private final Replica replica;
+    private final DoubleSupplier backupAgeSeconds;
+
+    /** Starts serving peers' requests. */
+    public PeerStatus(Replica replica, DoubleSupplier backupAgeSeconds) {
+        this.replica = replica;
+        this.backupAgeSeconds = backupAgeSeconds;
+        replica.peers().handle(METHOD, (from, body, reply) -> reply.answered(local().encode()));
+    }
+
+    /** Requests a member's report. It is empty if the member is unreachable or too old to know the request. */
+    public CompletableFuture<Optional<Report>> of(long member) {
+        if (member == replica.memberId()) {
+            return CompletableFuture.completedFuture(Optional.of(local()));
+        }
+        return replica.peers()
+                .call(member, METHOD, new byte[0], TIMEOUT)
+                .thenApply(body -> Optional.of(Report.decode(body)))
+                .exceptionally(failure -> Optional.empty());
+    }
+
+    private Report local() {
+        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble());
+    }
+}

@@ -1,0 +1,65 @@
+package io.metastore.server.console;
+
+import io.metastore.server.cluster.PeerStatus;
+import io.metastore.server.diagnostics.sampling.Traffic;
+import io.metastore.server.gateway.Gateway;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.server.http.Site;
+import io.metastore.server.lease.LeaseAuthority;
+import io.metastore.server.metrics.Scrapes;
+import io.metastore.server.replication.Replica;
+import io.netty.channel.ChannelPipeline;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The web console under {@code /console/}: static files, read-only queries under {@code api/}, and a few gateway routes
+ * under {@code v3/}. All writes take those routes, so the etcd services authorize and audit them.
+ */
+public final class Console implements Site {
+    static final String ROOT = "/console";
+    static final Set<String> GATEWAY_ROUTES =
+            Set.of(ROOT + "/v3/auth/authenticate", ROOT + "/v3/kv/range", ROOT + "/v3/kv/txn", ROOT + "/v3/watch");
+
+    /**
+     * The components that the console reads.
+     *
+     * @param traffic null if sampling is disabled
+     */
+    public record Sources(
+            Replica replica,
+            PeerStatus peers,
+            LeaseAuthority leases,
+            Scrapes scrapes,
+            @Nullable Traffic traffic) {}
+
+    private final Gateway gateway;
+    private final Assets assets;
+    private final Queries queries;
+
+    /**
+     * Creates the console.
+     *
+     * @param executor may block on disk I/O
+     */
+    public Console(Sources sources, Access access, Gateway gateway, Executor executor) {
+        this.gateway = gateway;
+        this.assets = new Assets(executor);
+        this.queries = new Queries(sources, access, executor);
+    }
+
+    @Override
+    public boolean serves(String uri) {
+        return isConsoleUri(uri);
+    }
+
+    static boolean isConsoleUri(String uri) {
+        return uri.equals(ROOT) || uri.startsWith(ROOT + "/") || uri.startsWith(ROOT + "?");
+    }
+
+    @Override
+    public void addHandlers(ChannelPipeline pipeline) {
+        pipeline.addLast(new ConsoleHandler(assets, queries), gateway.newHandler(ROOT, GATEWAY_ROUTES, "console"));
+    }
+}

@@ -1,0 +1,116 @@
+package io.metastore.server.console;
+
+import io.metastore.api.rpc.AlarmType;
+import io.metastore.server.cluster.PeerStatus;
+import io.metastore.server.metrics.Scrapes;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.state.StateMachine;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** Summarizes the cluster as this member sees it. Needs no leader. */
+final class OverviewQuery {
+    /** Only the root role gets {@code storage}, because it covers all keys. */
+    record Overview(
+            long self,
+            long leader,
+            long term,
+            long revision,
+            long keys,
+            @Nullable Storage storage,
+            List<MemberRow> members,
+            List<Alarm> alarms,
+            RequestTotals requests) {}
+
+    record Storage(long bytes, long bytesInUse, long quota) {}
+
+    record Alarm(long member, String type) {}
+
+    /** The {@code lag} counts committed entries that the member has not applied; null if it did not respond. */
+    record MemberRow(
+            long id,
+            String name,
+            List<String> clientUrls,
+            boolean learner,
+            @Nullable Long lag,
+            @Nullable Double backupAgeSeconds) {}
+
+    private final Replica replica;
+    private final PeerStatus peers;
+    private final Scrapes scrapes;
+    private final Executor executor;
+
+    OverviewQuery(Replica replica, PeerStatus peers, Scrapes scrapes, Executor executor) {
+        this.replica = replica;
+        this.peers = peers;
+        this.scrapes = scrapes;
+        this.executor = executor;
+    }
+
+    CompletableFuture<Overview> read(Viewer viewer) {
+        long committed = replica.raft().committedIndex();
+        Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports = new LinkedHashMap<>();
+        replica.state().members().members().forEach(member -> reports.put(member, peers.of(member.id())));
+        return CompletableFuture.allOf(reports.values().toArray(CompletableFuture[]::new))
+                .thenCompose(done -> scrapes.text())
+                .thenApplyAsync(
+                        scrape -> overview(viewer, rows(reports, committed), RequestTotals.of(scrape)), executor);
+    }
+
+    private static List<MemberRow> rows(
+            Map<Member, CompletableFuture<Optional<PeerStatus.Report>>> reports, long committed) {
+        // If this member lags, its own commit index is stale.
+        long newest = reports.values().stream()
+                .flatMap(report -> report.join().stream())
+                .mapToLong(PeerStatus.Report::appliedIndex)
+                .reduce(committed, Math::max);
+        return reports.entrySet().stream()
+                .map(entry -> row(entry.getKey(), entry.getValue().join(), newest))
+                .sorted(Comparator.comparing(MemberRow::name))
+                .toList();
+    }
+
+    private static MemberRow row(Member member, Optional<PeerStatus.Report> report, long committed) {
+        return new MemberRow(
+                member.id(),
+                member.name(),
+                member.clientUrls(),
+                member.learner(),
+                report.map(status -> committed - status.appliedIndex()).orElse(null),
+                report.map(PeerStatus.Report::backupAgeSeconds)
+                        .filter(Double::isFinite)
+                        .orElse(null));
+    }
+
+    private Overview overview(Viewer viewer, List<MemberRow> members, RequestTotals requests) {
+        StateMachine state = replica.state();
+        var leadership = replica.raft().leadership();
+        return new Overview(
+                replica.memberId(),
+                leadership.leaderMemberId(),
+                leadership.term(),
+                state.store().currentRevision(),
+                viewer.readableRanges().stream()
+                        .mapToLong(range -> state.store().count(range, 0))
+                        .sum(),
+                viewer.isAdmin()
+                        ? new Storage(
+                                state.dbSize(),
+                                state.dbSizeInUse(),
+                                replica.quota().bytes())
+                        : null,
+                members,
+                state.alarms().active(AlarmType.NONE).stream()
+                        .map(alarm ->
+                                new Alarm(alarm.getMemberID(), alarm.getAlarm().name()))
+                        .toList(),
+                requests);
+    }
+}

@@ -1,0 +1,87 @@
+package io.metastore.server.console;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.JsonSerializer;
+import com.google.gson.LongSerializationPolicy;
+import io.grpc.Status;
+import io.metastore.server.diagnostics.sampling.Traffic;
+import io.metastore.server.grpc.auth.Access;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyBrowser;
+import io.metastore.storage.mvcc.KeyRange;
+import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** Authenticates and dispatches the read-only queries that the etcd API lacks. They read this member's local state. */
+final class Queries {
+    private static final int CHILDREN_PER_PAGE = 100;
+    private static final Gson JSON = new GsonBuilder()
+            .setLongSerializationPolicy(LongSerializationPolicy.STRING)
+            .registerTypeAdapter(Key.class, (JsonSerializer<Key>) (key, type, context) ->
+                    new JsonPrimitive(Base64.getEncoder().encodeToString(key.bytes())))
+            .create();
+
+    record Session(boolean authEnabled, String user) {}
+
+    record KeyInfo(boolean writable, long deletionRevision) {}
+
+    private final Access access;
+    private final Executor executor;
+    private final KeyBrowser keys;
+    private final OverviewQuery overview;
+    private final LeaseQuery leases;
+    private final @Nullable Traffic traffic;
+
+    Queries(Console.Sources sources, Access access, Executor executor) {
+        this.access = access;
+        this.executor = executor;
+        this.keys = new KeyBrowser(sources.replica().state().store());
+        this.overview = new OverviewQuery(sources.replica(), sources.peers(), sources.scrapes(), executor);
+        this.leases = new LeaseQuery(sources.replica().state().leases(), sources.leases());
+        this.traffic = sources.traffic();
+    }
+
+    /** Returns the result as JSON. */
+    CompletableFuture<String> run(String name, String body, @Nullable String authorization) {
+        Viewer viewer = Viewer.authenticate(access, authorization);
+        return completedFuture(body)
+                .thenComposeAsync(json -> dispatch(name, new QueryArguments(json), viewer), executor)
+                .thenApply(result -> {
+                    access.requireUnchangedSince(viewer.auth());
+                    return JSON.toJson(result);
+                });
+    }
+
+    private CompletableFuture<?> dispatch(String name, QueryArguments arguments, Viewer viewer) {
+        return switch (name) {
+            case "session" ->
+                completedFuture(
+                        new Session(viewer.auth().enabled(), viewer.caller().user()));
+            case "overview" -> overview.read(viewer);
+            case "children" ->
+                completedFuture(keys.list(
+                        arguments.key("prefix"),
+                        arguments.key("delimiter"),
+                        arguments.key("from"),
+                        CHILDREN_PER_PAGE,
+                        viewer.readableRanges()));
+            case "key" -> completedFuture(keyInfo(arguments.key("key"), viewer));
+            case "leases" -> leases.list(arguments.int64("from"), viewer);
+            case "lease-keys" -> completedFuture(leases.keys(arguments.int64("id"), arguments.key("from"), viewer));
+            case "traffic" -> completedFuture(TrafficQuery.read(traffic, viewer));
+            default -> throw Status.NOT_FOUND.withDescription("Not Found").asRuntimeException();
+        };
+    }
+
+    private KeyInfo keyInfo(Key key, Viewer viewer) {
+        KeyRange range = KeyRange.ofKey(key);
+        Access.require(viewer.auth().refusalToRead(viewer.caller(), range));
+        return new KeyInfo(viewer.auth().refusalToWrite(viewer.caller(), range) == null, keys.deletionRevision(key));
+    }
+}

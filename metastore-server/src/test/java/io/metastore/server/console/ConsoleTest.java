@@ -1,0 +1,227 @@
+package io.metastore.server.console;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.Permission;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.config.Flag;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.grpc.EmbeddedMember;
+import io.metastore.server.grpc.auth.AuthFixture;
+import io.metastore.server.http.RawHttp;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The console's HTTP routes. The browser tests are in {@code src/test/console}. */
+@Timeout(60)
+@Tag("member")
+class ConsoleTest {
+    private static final String MARKER = "X-MetaStore-Console";
+    private static final String PUT_A = "{\"success\":[{\"request_put\":{\"key\":\"YQ==\"}}]}";
+
+    @TempDir
+    Path directory;
+
+    private EmbeddedMember member;
+    private String token = "";
+
+    private void start(Flag flag, String value) throws Exception {
+        Map<Flag, String> flags = new HashMap<>(Map.of(Flag.ENABLE_CONSOLE, "true"));
+        flags.put(flag, value);
+        member = EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY, flags);
+    }
+
+    private void start() throws Exception {
+        start(Flag.TRAFFIC_SAMPLING, "1");
+    }
+
+    @AfterEach
+    void stop() {
+        member.close();
+    }
+
+    @Test
+    void isOffByDefault() throws Exception {
+        member = EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY);
+
+        assertThat(post("api/session", "{}").status()).isEqualTo(404);
+        assertThat(post("v3/kv/txn", PUT_A).status()).isEqualTo(404);
+    }
+
+    @Test
+    void refusesCrossSiteRequestsWhileTheGatewayKeepsCors() throws Exception {
+        start();
+        String other = "http://other.example";
+        List<Map<String, String>> crossSite = List.of(
+                Map.of(),
+                Map.of("Origin", other),
+                Map.of(MARKER, "1", "Origin", other),
+                Map.of(MARKER, "1", "Origin", "null"),
+                Map.of(MARKER, "1", "Sec-Fetch-Site", "same-site"));
+        try (RawHttp http = connect()) {
+            for (Map<String, String> headers : crossSite) {
+                for (String path : List.of("v3/kv/txn", "v3/kv/%74xn", "v3/auth/authenticate", "api/children")) {
+                    for (String method : List.of("POST", "OPTIONS")) {
+                        RawHttp.Answer response =
+                                http.exchange(method, "/console/" + path, headers, PUT_A.getBytes(UTF_8));
+                        assertThat(response.status())
+                                .as("%s %s %s", method, path, headers)
+                                .isEqualTo(403);
+                        assertThat(response.headers()).doesNotContainKey("access-control-allow-origin");
+                    }
+                }
+            }
+            assertThat(http.post("/%63onsole/v3/kv/txn", PUT_A).status()).isEqualTo(404);
+            assertThat(AuthFixture.get(member.channel(), "a")).isZero();
+
+            assertThat(http.exchange("POST", "/v3/kv/txn", Map.of("Origin", other), PUT_A.getBytes(UTF_8))
+                            .headers())
+                    .containsEntry("access-control-allow-origin", "*")
+                    .doesNotContainKey("content-security-policy");
+            assertThat(AuthFixture.get(member.channel(), "a")).isOne();
+        }
+    }
+
+    @Test
+    void worksWithoutTheGatewayAndDoesNotExposeItsOtherRoutes() throws Exception {
+        start(Flag.ENABLE_GRPC_GATEWAY, "false");
+
+        assertThat(post("v3/kv/txn", PUT_A).headers()).containsEntry("cache-control", "no-store");
+        assertThat(AuthFixture.get(member.channel(), "a")).isOne();
+        assertThat(post("v3/maintenance/snapshot", "{}").status()).isEqualTo(404);
+        try (RawHttp http = connect()) {
+            assertThat(http.post("/v3/kv/txn", PUT_A).status()).isEqualTo(404);
+        }
+    }
+
+    @Test
+    void everyQueryNeedsAValidToken() throws Exception {
+        start();
+        new AuthFixture(member.channel()).setUp().enable();
+        for (String name : List.of("session", "overview", "children", "key", "leases", "lease-keys", "traffic")) {
+            token = "";
+            assertThat(post("api/" + name, "{}").body()).contains("user name is empty");
+            token = "expired.1";
+            assertThat(post("api/" + name, "{}").status()).isEqualTo(401);
+        }
+    }
+
+    @Test
+    void restrictedUserSeesOnlyReadableKeys() throws Exception {
+        start();
+        lease(1, "a", "shared/mine", "shared/secret");
+        lease(2, "secret/1");
+        lease(3);
+        AuthFixture auth = new AuthFixture(member.channel()).setUp().enable();
+        auth.grant("r", Permission.Type.READ, "shared/mine", "");
+        auth.grant("r", Permission.Type.WRITE, "secret/", "secret0");
+        token = auth.token("alice", AuthFixture.ALICE_PASSWORD);
+
+        JsonObject level = query("children", "{\"delimiter\":\"Lw==\"}");
+        assertThat(column(level, "children", "name")).containsExactly(base64("a"), base64("shared/"));
+        assertThat(column(level, "children", "keys")).containsExactly("1", "1");
+        assertThat(column(level, "children", "bytes")).containsExactly("11", "21");
+        assertThat(column(query("leases", "{}"), "leases", "keys")).containsExactly("2");
+        assertThat(query("lease-keys", "{\"id\":\"1\"}").getAsJsonArray("keys"))
+                .map(JsonElement::getAsString)
+                .containsExactly(base64("a"), base64("shared/mine"));
+        assertThat(query("lease-keys", "{\"id\":\"2\"}").getAsJsonArray("keys")).isEmpty();
+        assertThat(column(query("traffic", "{}"), "writes", "key"))
+                .containsExactlyInAnyOrder(base64("a"), base64("shared/mine"));
+        assertThat(query("traffic", "{}").getAsJsonArray("clients")).isEmpty();
+        assertThat(query("overview", "{}").toString())
+                .contains("\"keys\":\"2\"")
+                .doesNotContain("storage");
+        assertThat(post("api/key", "{\"key\":\"" + base64("secret/1") + "\"}").status())
+                .isEqualTo(403);
+
+        auth.revoke("r", "shared/mine", "");
+        assertThat(column(query("children", "{}"), "children", "name")).containsExactly(base64("a"));
+    }
+
+    @Test
+    void pagesLeasesAndTheirKeys() throws Exception {
+        start();
+        for (int id = 1; id <= 50; id++) {
+            lease(id);
+        }
+        lease(-2, IntStream.rangeClosed(100, 200).mapToObj(i -> "k" + i).toArray(String[]::new));
+
+        JsonObject last = query("leases", "{\"from\":" + query("leases", "{}").get("next") + "}");
+        assertThat(column(last, "leases", "id")).containsExactly("-2");
+        assertThat(column(last, "leases", "moreKeys")).containsExactly("true");
+        JsonElement next = query("lease-keys", "{\"id\":\"-2\"}").get("next");
+        assertThat(query("lease-keys", "{\"id\":\"-2\",\"from\":" + next + "}").getAsJsonArray("keys"))
+                .map(JsonElement::getAsString)
+                .containsExactly(base64("k200"));
+    }
+
+    @Test
+    void explainsMalformedQueries() throws Exception {
+        start();
+
+        assertThat(post("api/children", "[").body()).contains("must be a JSON object");
+        assertThat(post("api/children", "{\"prefix\":\"!\"}").body()).contains("prefix must be base64");
+        assertThat(post("api/children", "{\"prefix\":[]}").body()).contains("prefix must be a string");
+        assertThat(post("api/leases", "{\"from\":\"x\"}").body()).contains("from must be a 64-bit integer");
+        assertThat(post("api/children", " ".repeat(100_000)).body()).contains("exceeds 65536 bytes");
+    }
+
+    private void lease(long id, String... keys) {
+        var lease = LeaseGrpc.newBlockingStub(member.channel())
+                .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+        for (String key : keys) {
+            var unused = KVGrpc.newBlockingStub(member.channel())
+                    .put(PutRequest.newBuilder()
+                            .setKey(copyFromUtf8(key))
+                            .setLease(lease.getID())
+                            .build());
+        }
+    }
+
+    private JsonObject query(String name, String body) throws IOException {
+        RawHttp.Answer response = post("api/" + name, body);
+        assertThat(response.status()).as(response.body()).isEqualTo(200);
+        return JsonParser.parseString(response.body()).getAsJsonObject();
+    }
+
+    private RawHttp.Answer post(String path, String body) throws IOException {
+        Map<String, String> headers =
+                token.isEmpty() ? Map.of(MARKER, "1") : Map.of(MARKER, "1", "Authorization", token);
+        try (RawHttp http = connect()) {
+            return http.exchange("POST", "/console/" + path, headers, body.getBytes(UTF_8));
+        }
+    }
+
+    private RawHttp connect() throws IOException {
+        return new RawHttp(member.server().clientEndpoints().get(0));
+    }
+
+    private static List<String> column(JsonObject result, String table, String field) {
+        return result.getAsJsonArray(table).asList().stream()
+                .map(row -> row.getAsJsonObject().get(field).getAsString())
+                .toList();
+    }
+
+    private static String base64(String key) {
+        return Base64.getEncoder().encodeToString(key.getBytes(UTF_8));
+    }
+}

@@ -243,11 +243,12 @@ final class RocksDatabase implements AutoCloseable {
 
     private List<ColumnFamilyDescriptor> descriptors(EngineConfig config, LRUCache cache) {
         BloomFilter bloom = own(new BloomFilter(10, false));
-        ColumnFamilyOptions plain = own(familyOptions(new ColumnFamilyOptions(), config, table(cache, 4 * KIBIBYTE)));
+        ColumnFamilyOptions plain =
+                own(familyOptions(textOptions(new Properties()), config, table(cache, 4 * KIBIBYTE)));
         BlockBasedTableConfig filtered =
                 table(cache, 4 * KIBIBYTE).setFilterPolicy(bloom).setWholeKeyFiltering(true);
         // Who puts a new key looks for it first. Filters spare the search through write buffers, as that through files.
-        ColumnFamilyOptions keys = own(familyOptions(new ColumnFamilyOptions(), config, filtered)
+        ColumnFamilyOptions keys = own(familyOptions(textOptions(new Properties()), config, filtered)
                 .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
                 .setMemtableWholeKeyFiltering(true));
         // A block that is half full ends before a record that does not fit, so a large value is read alone.
@@ -286,6 +287,13 @@ final class RocksDatabase implements AutoCloseable {
     private static ColumnFamilyOptions withBlobCache(long bytes) {
         Properties text = new Properties();
         text.setProperty("blob_cache", "{capacity=" + bytes + ";num_shard_bits=" + shardBits(bytes) + "}");
+        return textOptions(text);
+    }
+
+    /** Parses options for which the Java binding has no setter, and adds those that all families share. */
+    private static ColumnFamilyOptions textOptions(Properties text) {
+        // By default, the blocks of deleted files stay cached until evicted, so an idle member never frees them.
+        text.setProperty("uncache_aggressiveness", "10000");
         ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(text);
         if (options == null) {
             throw new EngineException("RocksDB rejects " + text);

@@ -43,6 +43,30 @@ class RocksDatabaseTest {
     }
 
     @Test
+    void blocksOfDeletedFilesLeaveTheCache(@TempDir Path directory) throws RocksDBException {
+        try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
+            ColumnFamilyHandle history = database.family(Bucket.REV);
+            for (byte i = 0; i < 120; i++) {
+                database.db.put(history, database.writes, new byte[] {i}, new byte[100_000]);
+            }
+            database.db.compactRange(history);
+            for (byte i = 0; i < 120; i++) {
+                assertThat(database.db.get(history, new byte[] {i})).hasSize(100_000);
+                database.db.delete(history, database.writes, new byte[] {i});
+            }
+            assertThat(database.db.getLongProperty(history, "rocksdb.block-cache-usage"))
+                    .isGreaterThan(12_000_000);
+
+            database.db.compactRange(history);
+            database.db.pauseBackgroundWork(); // waits until obsolete files are purged
+
+            assertThat(database.db.getLongProperty(history, "rocksdb.block-cache-usage"))
+                    .isLessThan(4_000_000);
+            database.db.continueBackgroundWork();
+        }
+    }
+
+    @Test
     void aShardOfTheCacheHasRoomForFiltersBesideWriteBuffers() {
         assertThat(RocksDatabase.shardBits(1L << 20)).isZero();
         assertThat(RocksDatabase.shardBits(63L << 20)).isZero();

@@ -34,6 +34,9 @@ public final class HeapSizer {
         void setSpacious(boolean spacious);
 
         void collect();
+
+        /** Runs a full GC that leaves almost no free space. Later ones leave little. */
+        void shrink();
     }
 
     private final Heap heap;
@@ -82,7 +85,8 @@ public final class HeapSizer {
         long used = heap.usedBytes();
         liveBytes = Math.min(liveBytes, used);
         if (quiet && (spacious || heap.committedBytes() > quietBytes + WORTH_RELEASING_BYTES)) {
-            collect(false);
+            heap.shrink();
+            collected(false);
             excess = 0;
             quietBytes = heap.committedBytes();
             releaseNative.run();
@@ -106,9 +110,13 @@ public final class HeapSizer {
     }
 
     private void collect(boolean leaveSpace) {
-        spacious = leaveSpace;
         heap.setSpacious(leaveSpace);
         heap.collect();
+        collected(leaveSpace);
+    }
+
+    private void collected(boolean leftSpace) {
+        spacious = leftSpace;
         collections = heap.collections();
         liveBytes = heap.usedBytes();
     }

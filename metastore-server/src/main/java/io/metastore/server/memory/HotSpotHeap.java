@@ -32,11 +32,22 @@ final class HotSpotHeap implements HeapSizer.Heap {
 
     @Override
     public void setSpacious(boolean spacious) {
+        setFreePercent(spacious ? 90 : 30, spacious ? 95 : 40);
+    }
+
+    @Override
+    public void shrink() {
+        setFreePercent(5, 10);
+        collect();
+        setSpacious(false);
+    }
+
+    private static void setFreePercent(int min, int max) {
         HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         // The minimum must not exceed the maximum at any step.
         vm.setVMOption(MAX_FREE, "100");
-        vm.setVMOption(MIN_FREE, spacious ? "90" : "30");
-        vm.setVMOption(MAX_FREE, spacious ? "95" : "40");
+        vm.setVMOption(MIN_FREE, Integer.toString(min));
+        vm.setVMOption(MAX_FREE, Integer.toString(max));
     }
 
     @Override

@@ -39,6 +39,12 @@ class HeapSizerTest {
         }
 
         @Override
+        public void shrink() {
+            spacious = false;
+            collect();
+        }
+
+        @Override
         public void collect() {
             used = LIVE;
             collections++;

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 
 /**
- * The commands of one tick in one Raft entry, with the listener that waits for each.
+ * The commands of one Raft entry, with the listener that waits for each.
  *
  * <p>Settled once: by the apply thread with outcomes, by Raft with a failure, or by a timeout.
  */

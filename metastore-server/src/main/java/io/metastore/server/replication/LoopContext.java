@@ -2,8 +2,10 @@ package io.metastore.server.replication;
 
 import io.netty.channel.EventLoop;
 import io.netty.channel.SingleThreadEventLoop;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,15 @@ public final class LoopContext implements Executor {
     @Override
     public void execute(Runnable task) {
         executor.execute(task);
+    }
+
+    /** Like {@link #execute}, after a delay. The shared context has no timer and does not delay the task. */
+    void schedule(Runnable task, Duration delay) {
+        if (executor instanceof EventLoop loop) {
+            var unused = loop.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+        } else {
+            executor.execute(task);
+        }
     }
 
     /**

@@ -31,20 +31,11 @@ import org.slf4j.LoggerFactory;
  * it applies the entry itself. Commands that are known not to have been proposed, because there was no leader or the
  * recipient had stepped down, wait for a leader.
  *
- * <p>Everything that an event loop submits during one wake-up (a tick) goes into one Raft entry, proposed by a task at
- * the end of the tick: no extra thread and no timer, so no added latency under little load. A tick belongs to its
- * loop's thread. Callers without an event loop propose at once.
+ * <p>Each event loop has an {@link EntryBatcher}. Callers without an event loop propose at once.
  */
 public final class Proposer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Proposer.class);
 
-    /** Bounds one Raft entry; a tick with more makes several. */
-    private static final int MAX_ENTRY_BYTES = 512 << 10;
-    /**
-     * Bounds one Raft entry too: the first commands of a long tick are written to disk while later ones are still being
-     * read.
-     */
-    private static final int MAX_ENTRY_COMMANDS = 64;
     /** etcd's bound between committed and applied index before it refuses (etcd: maxGapBetweenApplyAndCommitIndex). */
     private static final long MAX_GAP_ENTRIES = 5000;
 
@@ -57,7 +48,7 @@ public final class Proposer implements AutoCloseable {
     private final LoopContext shared;
     private final long timeoutNanos;
     private final AtomicLong sequence;
-    private final Map<LoopContext, Tick> ticks = new ConcurrentHashMap<>();
+    private final Map<LoopContext, EntryBatcher> batchers = new ConcurrentHashMap<>();
     private final Queue<CommandProposal> pending = new ConcurrentLinkedQueue<>();
     private final Queue<CommandProposal> parked = new ConcurrentLinkedQueue<>();
     private volatile boolean closed;
@@ -100,10 +91,14 @@ public final class Proposer implements AutoCloseable {
             listener.failed(EtcdError.REQUEST_TOO_LARGE.exception());
             return;
         }
-        if (context != null) {
-            ticks.computeIfAbsent(context, Tick::new).add(command, size, listener);
-        } else if (isBehind()) {
+        EntryBatcher batcher = context == null
+                ? null
+                : batchers.computeIfAbsent(context, loop -> new EntryBatcher(loop, this::propose));
+        // Checked once per entry, because it can take the node lock.
+        if ((batcher == null || batcher.isEmpty()) && isBehind()) {
             listener.failed(EtcdError.TOO_MANY_REQUESTS.exception());
+        } else if (batcher != null) {
+            batcher.add(command, size, listener);
         } else {
             propose(new ArrayList<>(List.of(command)), new ArrayList<>(List.of(listener)), shared, System.nanoTime());
         }
@@ -113,17 +108,17 @@ public final class Proposer implements AutoCloseable {
      * Like {@link #submit(Command, OutcomeListener)}, in an entry of its own, because an entry is applied as a whole.
      */
     public void submitAlone(Command command, OutcomeListener listener) {
-        proposeTick();
+        flush();
         submit(command, listener);
-        proposeTick();
+        flush();
     }
 
     /** Proposes the calling event loop's pending commands now. */
-    private void proposeTick() {
+    private void flush() {
         LoopContext context = LoopContext.current();
-        Tick tick = context == null ? null : ticks.get(context);
-        if (tick != null) {
-            tick.run();
+        EntryBatcher batcher = context == null ? null : batchers.get(context);
+        if (batcher != null) {
+            batcher.flush();
         }
     }
 
@@ -249,7 +244,7 @@ public final class Proposer implements AutoCloseable {
 
     /** The largest entry that a member makes. */
     static int maxEntryBytes(int maxRequestBytes) {
-        return MAX_ENTRY_BYTES + maxRequestBytes + (64 << 10);
+        return EntryBatcher.MAX_BYTES + maxRequestBytes + (64 << 10);
     }
 
     private void propose(List<Command> commands, List<OutcomeListener> listeners, LoopContext origin, long startNanos) {
@@ -331,53 +326,6 @@ public final class Proposer implements AutoCloseable {
     private void forgetSettled() {
         for (CommandProposal oldest = pending.peek(); oldest != null && oldest.isSettled(); oldest = pending.peek()) {
             pending.remove(oldest);
-        }
-    }
-
-    /** The commands that one event loop has submitted since it last proposed. Confined to that loop's thread. */
-    private final class Tick implements Runnable {
-        private final LoopContext context;
-        private List<Command> commands = new ArrayList<>();
-        private List<OutcomeListener> listeners = new ArrayList<>();
-        private int bytes;
-        private long startNanos;
-
-        Tick(LoopContext context) {
-            this.context = context;
-        }
-
-        void add(Command command, int size, OutcomeListener listener) {
-            // Checked once per entry, because it can take the node lock.
-            if (commands.isEmpty() && isBehind()) {
-                listener.failed(EtcdError.TOO_MANY_REQUESTS.exception());
-                return;
-            }
-            if (bytes > 0 && bytes + size > MAX_ENTRY_BYTES) {
-                run();
-            }
-            if (commands.isEmpty()) {
-                startNanos = System.nanoTime();
-                context.execute(this);
-            }
-            commands.add(command);
-            listeners.add(listener);
-            bytes += size;
-            if (commands.size() == MAX_ENTRY_COMMANDS) {
-                run();
-            }
-        }
-
-        @Override
-        public void run() {
-            if (commands.isEmpty()) {
-                return;
-            }
-            List<Command> full = commands;
-            List<OutcomeListener> waiting = listeners;
-            commands = new ArrayList<>();
-            listeners = new ArrayList<>();
-            bytes = 0;
-            propose(full, waiting, context, startNanos);
         }
     }
 }

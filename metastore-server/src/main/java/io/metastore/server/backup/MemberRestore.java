@@ -40,7 +40,7 @@ final class MemberRestore {
      * @param walDir where members keep their raft logs, as the member is going to be told; empty for the data directory
      */
     record Settings(
-            Path snapshot,
+            SnapshotSource source,
             Path dataDir,
             Optional<Path> walDir,
             String name,
@@ -68,19 +68,23 @@ final class MemberRestore {
         if (!isFree(settings.dataDir())) {
             throw new IOException("data-dir \"%s\" not empty or could not be read".formatted(settings.dataDir()));
         }
-        LOG.info("restoring snapshot path={} dataDir={}", settings.snapshot(), settings.dataDir());
+
         boolean retry = Files.exists(work);
         boolean existed = Files.exists(settings.dataDir());
         boolean walDirExisted = settings.walDir().map(Files::exists).orElse(true);
         StagedMember staged = new StagedMember(work, settings.dataDir(), settings.walDir());
+        Path snapshot;
         try {
             Files.createDirectories(work);
             DataDirectory.force(settings.dataDir());
             StagedMember.delete(work.resolve("member")); // left by an interrupted restore
+            StagedMember.delete(work.resolve("source"));
+            snapshot = settings.source().snapshot(Files.createDirectory(work.resolve("source")));
+            LOG.info("restoring snapshot path={} dataDir={}", snapshot, settings.dataDir());
             if (!settings.skipHashCheck()) {
-                SnapshotChecksum.check(settings.snapshot(), progress);
+                SnapshotChecksum.check(snapshot, progress);
             }
-            try (BoltFile file = BoltFile.open(settings.snapshot())) {
+            try (BoltFile file = BoltFile.open(snapshot)) {
                 List<Member> members = members(cluster);
                 staged.write(file, identity(members), members, settings.bumpRevision(), progress);
             }
@@ -102,7 +106,7 @@ final class MemberRestore {
         } finally {
             progress.end();
         }
-        LOG.info("restored snapshot path={} dataDir={}", settings.snapshot(), settings.dataDir());
+        LOG.info("restored snapshot path={} dataDir={}", snapshot, settings.dataDir());
     }
 
     private Identity identity(List<Member> members) {

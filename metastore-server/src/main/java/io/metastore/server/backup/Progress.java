@@ -10,7 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports progress on a terminal line or in the log. Not thread-safe.
  */
-final class Progress {
+public final class Progress {
+    private static final int BAR_WIDTH = 20;
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long LOG_STEP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -28,8 +29,12 @@ final class Progress {
     }
 
     /** Where the launcher has found that errors do not go to a terminal, nothing is shown. */
-    static Progress onTerminal(PrintStream err) {
+    public static Progress onTerminal(PrintStream err) {
         return new Progress(Boolean.getBoolean("metastore.terminal") ? err : null);
+    }
+
+    public static Progress none() {
+        return new Progress(null);
     }
 
     static Progress inLog() {
@@ -38,30 +43,35 @@ final class Progress {
         return progress;
     }
 
-    void begin(String name, long totalBytes) {
+    public void begin(String name, long totalBytes) {
         what = name;
         total = totalBytes;
         startedNanos = System.nanoTime();
         shownNanos = startedNanos;
     }
 
-    void at(long bytes) {
+    public void at(long bytes) {
         long now = System.nanoTime();
         if (terminal != null && now - shownNanos >= STEP_NANOS) {
             shownNanos = now;
-            show(line(what, Math.min(bytes, total), total, now - startedNanos), terminal);
+            show(bar(bytes, total) + " " + line(what, Math.min(bytes, total), total, now - startedNanos), terminal);
         } else if (log != null && now - shownNanos >= LOG_STEP_NANOS) {
             shownNanos = now;
             log.info(line(what, Math.min(bytes, total), total, now - startedNanos));
         }
     }
 
-    void end() {
+    public void end() {
         if (terminal != null && width > 0) {
             show("", terminal);
             terminal.print("\r");
             width = 0;
         }
+    }
+
+    static String bar(long bytes, long total) {
+        int filled = bytes >= total ? BAR_WIDTH : (int) (BAR_WIDTH * bytes / total);
+        return "[" + "=".repeat(filled) + " ".repeat(BAR_WIDTH - filled) + "]";
     }
 
     static String line(String what, long bytes, long total, long nanos) {

@@ -5,13 +5,13 @@ import java.util.Locale;
 /**
  * Formats human-readable byte sizes as etcd's tools do.
  */
-final class Sizes {
+public final class Sizes {
     private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
 
     private Sizes() {}
 
     /** Two digits at the least, in powers of 1000. */
-    static String human(long bytes) {
+    public static String human(long bytes) {
         if (bytes < 10) {
             return bytes + " B";
         }

@@ -8,12 +8,13 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * The SHA-256 appended to the database in a snapshot file. A file copied from a data directory has
  * none.
  */
-final class SnapshotChecksum {
+public final class SnapshotChecksum {
     private static final int BYTES = 32;
     /** Databases are a multiple of it long, and their files with a checksum are not. */
     private static final int SECTOR_BYTES = 512;
@@ -33,10 +34,22 @@ final class SnapshotChecksum {
      * @throws IOException if there is no checksum, or it is another; the texts are etcdutl's
      */
     static void check(Path file, Progress progress) throws IOException {
+        Optional<String> mismatch = mismatch(file, progress);
+        if (mismatch.isPresent()) {
+            throw new IOException(mismatch.get());
+        }
+    }
+
+    /** Reads the whole file, and returns whether it has the right checksum. */
+    public static boolean matches(Path file, Progress progress) throws IOException {
+        return mismatch(file, progress).isEmpty();
+    }
+
+    private static Optional<String> mismatch(Path file, Progress progress) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             long size = channel.size();
             if (!isIn(size)) {
-                throw new IOException("snapshot missing hash but --skip-hash-check=false");
+                return Optional.of("snapshot missing hash but --skip-hash-check=false");
             }
             progress.begin("checking", size);
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -55,8 +68,9 @@ final class SnapshotChecksum {
             while (stored.hasRemaining() && channel.read(stored) >= 0) {}
             byte[] found = digest.digest();
             if (!Arrays.equals(stored.array(), found)) {
-                throw new IOException("expected sha256 %s, got %s".formatted(text(stored.array()), text(found)));
+                return Optional.of("expected sha256 %s, got %s".formatted(text(stored.array()), text(found)));
             }
+            return Optional.empty();
         } catch (NoSuchAlgorithmException everyJreHasIt) {
             throw new IllegalStateException(everyJreHasIt);
         } finally {

@@ -14,8 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -35,7 +33,6 @@ public final class SnapshotCommand {
 
     private static final int EXIT_ERROR = 1;
     private static final int EXIT_BAD_ARGUMENTS = 128;
-    private static final String DEFAULT_PEER_URL = "http://localhost:2380";
     private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
     private SnapshotCommand() {}
@@ -125,33 +122,8 @@ public final class SnapshotCommand {
 
     private static void restore(ParseResult asked, PrintStream err)
             throws BadArguments, IOException, ConfigException, StartException {
-        long bump = asked.matchedOptionValue("--bump-revision", 0L);
-        boolean markCompacted = asked.matchedOptionValue("--mark-compacted", false);
-        if (bump < 0) {
-            throw new BadArguments(
-                    String.format(Locale.ROOT, "invalid argument \"%d\" for \"--bump-revision\" flag", bump));
-        }
         Path file = fileOf(asked, "open");
-        if ((bump > 0) != markCompacted) {
-            throw new BadArguments("--mark-compacted required if --revision-bump > 0");
-        }
-        String name = asked.matchedOptionValue("--name", "default");
-        String dataDir = asked.matchedOptionValue("--data-dir", "");
-        new MemberRestore(
-                        new MemberRestore.Settings(
-                                file,
-                                Path.of(dataDir.isEmpty() ? name + ".etcd" : dataDir),
-                                Optional.of(asked.matchedOptionValue("--wal-dir", ""))
-                                        .filter(dir -> !dir.isEmpty())
-                                        .map(Path::of),
-                                name,
-                                asked.matchedOptionValue("--initial-cluster", "default=" + DEFAULT_PEER_URL),
-                                asked.matchedOptionValue("--initial-cluster-token", "etcd-cluster"),
-                                asked.matchedOptionValue("--initial-advertise-peer-urls", DEFAULT_PEER_URL),
-                                asked.matchedOptionValue("--skip-hash-check", false),
-                                bump),
-                        Progress.onTerminal(err))
-                .run();
+        RestoreOptions.restore(asked, Progress.onTerminal(err), staging -> file);
     }
 
     private static Path fileOf(ParseResult asked, String operation) throws BadArguments, IOException {
@@ -181,42 +153,20 @@ public final class SnapshotCommand {
                         "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
                 .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));
         CommandSpec restore = command("restore", "Restores a snapshot into a new member's data directory.")
-                .addOption(text("--data-dir", null, "Path to the new data directory; default is <name>.etcd.", ""))
-                .addOption(text("--wal-dir", null, "The --wal-dir that the restored member will use, if any.", ""))
-                .addOption(text("--name", null, "Human-readable name for this member.", "default"))
-                .addOption(text(
-                        "--initial-cluster",
-                        null,
-                        "Members of the new cluster, name=url,...",
-                        "default=" + DEFAULT_PEER_URL))
-                .addOption(text(
-                        "--initial-cluster-token",
-                        null,
-                        "Token from which the new cluster and member IDs are derived.",
-                        "etcd-cluster"))
-                .addOption(text("--initial-advertise-peer-urls", null, "This member's peer URLs.", DEFAULT_PEER_URL))
                 .addOption(flag(
                         "--skip-hash-check",
                         "Ignore the checksum at the end of the file; needed for a file copied from a data directory."))
-                .addOption(OptionSpec.builder("--bump-revision")
-                        .type(Long.class)
-                        .paramLabel("0")
-                        .description("Amount to add to the snapshot's revision.")
-                        .build())
                 .addOption(text(
                         "--initial-memory-map-size",
                         null,
                         "Ignored, because the database is not memory-mapped.",
-                        "10737418240"))
-                .addOption(flag(
-                        "--mark-compacted",
-                        "Mark the history up to the new revision as compacted; required with " + "--bump-revision."));
+                        "10737418240"));
         return CommandSpec.create()
                 .name("metastore " + NAME)
                 .addOption(Subcommands.helpOption())
                 .addSubcommand("save", save)
                 .addSubcommand("status", status)
-                .addSubcommand("restore", restore);
+                .addSubcommand("restore", RestoreOptions.addTo(restore));
     }
 
     private static CommandSpec command(String name, String description) {
@@ -233,7 +183,7 @@ public final class SnapshotCommand {
                 .addOption(Subcommands.helpOption());
     }
 
-    private static OptionSpec text(String name, @Nullable String shortName, String description, String defaultValue) {
+    static OptionSpec text(String name, @Nullable String shortName, String description, String defaultValue) {
         String[] names = shortName == null ? new String[] {name} : new String[] {name, shortName};
         return OptionSpec.builder(names)
                 .type(String.class)
@@ -243,7 +193,7 @@ public final class SnapshotCommand {
                 .build();
     }
 
-    private static OptionSpec flag(String name, String description) {
+    static OptionSpec flag(String name, String description) {
         return OptionSpec.builder(name)
                 .type(Boolean.class)
                 .arity("0..1")

@@ -8,6 +8,7 @@ import io.metastore.raft.RaftStartException;
 import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.backup.EtcdImport;
 import io.metastore.server.backup.ImportQuorum;
+import io.metastore.server.backup.continuous.ContinuousBackup;
 import io.metastore.server.cluster.Bootstrap;
 import io.metastore.server.cluster.ClusterPeers;
 import io.metastore.server.cluster.DataLossDetector;
@@ -265,12 +266,17 @@ final class MemberStarter {
         // Created before Raft replays the log, because replayed membership changes are not flushed yet.
         MemberListFlusher members =
                 new MemberListFlusher(state.members(), stateDisk::hasRoomNow, state::prepareSave, threads.admin());
+        ContinuousBackup backup =
+                config.backup().isPresent() ? startBackup(state, cluster, applier, instrumentation) : null;
         RaftNode raft =
                 closer.register(RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics())));
         if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
             peers.dataLossDetector().hasOthersInLog();
         }
         LOG.debug("raft log opened");
+        if (backup != null) {
+            threads.repeat(backup.tickInterval(), () -> backup.tick(raft.reads()::catchUp));
+        }
 
         Proposer proposer = startProposer(memberId, raft, peers.network(), own, applier, instrumentation.requests());
         Replica replica = new Replica(memberId, state, quota, applier, peers.network(), raft, proposer);
@@ -279,6 +285,15 @@ final class MemberStarter {
         HeapSizer.ofProcess(() -> applier.hasWorkedFor(LONG_APPLY), () -> flushWriteBuffers(state, stateDisk))
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
         return replica;
+    }
+
+    private ContinuousBackup startBackup(
+            StateMachine state, Cluster cluster, Applier applier, Instrumentation instrumentation) throws IOException {
+        ContinuousBackup backup = closer.register(
+                ContinuousBackup.start(config, state, cluster.identity().clusterId(), threads.factory("backup")));
+        applier.onEntries(backup.listener());
+        backup.bindTo(instrumentation.metrics());
+        return backup;
     }
 
     /** Waits until a leader is known and this member has applied all committed entries. */

@@ -2,6 +2,7 @@ package io.metastore.server.cli;
 
 import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
+import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Options;
@@ -37,6 +38,10 @@ public final class Commands {
         if (!line.isEmpty() && line.get(0).equals(SnapshotCommand.NAME)) {
             logToStandardError();
             return SnapshotCommand.run(line.subList(1, line.size()), System.out, System.err);
+        }
+        if (!line.isEmpty() && line.get(0).equals(BackupCommand.NAME)) {
+            logToStandardError();
+            return BackupCommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (!line.isEmpty() && OfflineCommand.NAMES.contains(line.get(0))) {
             logToStandardError();

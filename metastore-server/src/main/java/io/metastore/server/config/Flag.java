@@ -485,6 +485,11 @@ public enum Flag {
             METASTORE, UINT, "audit-log-max-megabytes", "100", "Size in MiB at which the audit log is rotated."),
     AUDIT_LOG_MAX_FILES(
             METASTORE, UINT, "audit-log-max-files", "10", "Number of rotated audit logs to keep; 0 keeps all."),
+    BACKUP_DIR(METASTORE, TEXT, "backup-dir", "", "Directory for this member's continuous backup; empty disables it."),
+    BACKUP_INTERVAL(METASTORE, DURATION, "backup-interval", "5s", "Maximum time between backup increments."),
+    BACKUP_SNAPSHOT_INTERVAL(
+            METASTORE, DURATION, "backup-snapshot-interval", "6h", "Time between full snapshots in the backup."),
+    BACKUP_RETENTION(METASTORE, DURATION, "backup-retention", "24h", "How far back the backup can be restored."),
     MAX_CONNECTIONS_PER_ADDRESS(
             METASTORE,
             UINT,

@@ -54,7 +54,8 @@ public record ServerConfig(
         FrontDoor front,
         PeerDoor peers,
         Monitoring monitoring,
-        long memoryBudgetBytes) {
+        long memoryBudgetBytes,
+        Optional<BackupConfig> backup) {
 
     /** The storage engine for the replicated state. */
     public enum StorageEngine {
@@ -74,7 +75,7 @@ public record ServerConfig(
 
     private static final long MIN_MEMORY_BUDGET_BYTES = 32L << 20;
 
-    /** Creates a configuration with the default memory budget. */
+    /** Creates a configuration with the default memory budget and no continuous backup. */
     public ServerConfig(
             String name,
             Path dataDir,
@@ -159,7 +160,8 @@ public record ServerConfig(
                 front,
                 peers,
                 monitoring,
-                0);
+                0,
+                Optional.empty());
     }
 
     /**
@@ -276,7 +278,8 @@ public record ServerConfig(
                 FrontDoor.from(typed, listenClient, directory, certYears),
                 PeerDoor.from(typed, listenPeer, directory, certYears),
                 Monitoring.from(options),
-                memoryBudget(typed));
+                memoryBudget(typed),
+                BackupConfig.from(typed));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }

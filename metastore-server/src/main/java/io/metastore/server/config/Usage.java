@@ -24,6 +24,9 @@ public final class Usage {
               metastore snapshot save | status | restore
                 Save, inspect or restore a backup. Use -h for options.
 
+              metastore backup list | verify | deletes | export | restore
+                Inspect a continuous backup, or restore a revision or time. Use -h for options.
+
               metastore defrag | hashkv | check-import
                 Work on the files of a stopped member. Use -h for options.
 

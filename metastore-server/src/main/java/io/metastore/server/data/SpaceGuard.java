@@ -68,6 +68,23 @@ public final class SpaceGuard {
         }
     }
 
+    /**
+     * Whether optional files of this size in a directory leave a margin above the required free space. File systems of
+     * equal size are taken to be the same one.
+     */
+    public boolean canSpare(Path directory, long bytes) throws IOException {
+        long total = existing(directory).getTotalSpace();
+        for (Place place : watched) {
+            File disk = existing(place.directory());
+            long reserved = place.leastFreeBytes() + Math.min(place.leastFreeBytes(), 2 * LEAST_FREE_BYTES);
+            if (disk.getTotalSpace() == total
+                    && Math.max(disk.getUsableSpace(), directory.toFile().getUsableSpace()) - bytes < reserved) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** File works without /proc, unlike FileStore, but reports no space for a missing directory. */
     private static File existing(Path directory) throws IOException {
         if (!Files.exists(directory)) {

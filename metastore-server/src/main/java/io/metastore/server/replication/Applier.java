@@ -15,6 +15,7 @@ import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +55,8 @@ public final class Applier implements ReplicatedStateMachine {
 
     private volatile boolean loading;
 
+    private @Nullable EntryListener entryListener;
+
     /**
      * @param quota the local quota, checked for commands from this member's clients
      * @param slow records how long it took
@@ -83,6 +86,11 @@ public final class Applier implements ReplicatedStateMachine {
     /** The listener is called on the apply thread and must not block. */
     public void onLeadership(Consumer<Leadership> listener) {
         leadershipListeners.add(listener);
+    }
+
+    /** Sets the only listener. Call it before Raft starts. */
+    public void onEntries(EntryListener listener) {
+        entryListener = listener;
     }
 
     @Override
@@ -121,6 +129,9 @@ public final class Applier implements ReplicatedStateMachine {
                 commands = CommandCodec.decode(entry.data()).commands();
                 clock = System.nanoTime();
                 applyOthers(commands, entry);
+            }
+            if (entryListener != null) {
+                entryListener.applied(entry.index(), entry.term(), entry.data());
             }
             since = slow.executed(since, commands);
             if (entry.index() < last.index() && state.isBatchLarge()) {
@@ -213,6 +224,9 @@ public final class Applier implements ReplicatedStateMachine {
 
     @Override
     public void appliedEmpty(long index, long term) {
+        if (entryListener != null) {
+            entryListener.applied(index, term, ByteBuffer.allocate(0));
+        }
         state.commit(index, term);
     }
 
@@ -237,6 +251,9 @@ public final class Applier implements ReplicatedStateMachine {
         loading = true;
         try {
             state.loadFrom(stateIn(directory));
+            if (entryListener != null) {
+                entryListener.stateReplaced();
+            }
         } finally {
             loading = false;
         }

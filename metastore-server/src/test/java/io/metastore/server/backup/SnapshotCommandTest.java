@@ -239,7 +239,7 @@ class SnapshotCommandTest {
             progress.at(500);
             return err.size() > 0;
         });
-        assertThat(errors()).startsWith("\rsaving: 500 B of 1.0 kB, ");
+        assertThat(errors()).startsWith("\r[==========          ] saving: 500 B of 1.0 kB, ");
         int width = errors().length() - 1;
 
         progress.end();

@@ -37,7 +37,7 @@ class MetricsReferenceTest {
             MetaStore's own. The rest use etcd's names and help texts; see the [differences](../compatibility.md#metrics).
 
             A labelled family may be absent until its first event. `grpc_server_handling_seconds` needs
-            `--metrics=extensive`, and the audit metrics need `--audit-log`.
+            `--metrics=extensive`, the audit metrics need `--audit-log`, and the backup metrics need `--backup-dir`.
 
             | Name | Type | Labels | Help |
             | --- | --- | --- | --- |
@@ -58,7 +58,12 @@ class MetricsReferenceTest {
                             .setIsLearner(true)
                             .build());
             LocalMember learner = cluster.join(
-                    "m2", Map.of(Flag.AUDIT_LOG, directory.resolve("audit").toString()));
+                    "m2",
+                    Map.of(
+                            Flag.AUDIT_LOG,
+                            directory.resolve("audit").toString(),
+                            Flag.BACKUP_DIR,
+                            directory.resolve("backup").toString()));
             add(Scrape.of(endpoint(learner)));
             scrapeUntil(leader, "etcd_network_peer_round_trip_time_seconds");
             cluster.stop(learner);

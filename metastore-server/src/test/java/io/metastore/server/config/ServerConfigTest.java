@@ -381,6 +381,7 @@ class ServerConfigTest {
         "--feature-gates=CompactHashCheck=true",
         "--log-outputs=/l",
         "--enable-log-rotation",
+        "--backup-dir=b",
         "--audit-log=a"
     };
 

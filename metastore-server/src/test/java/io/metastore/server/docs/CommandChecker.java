@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
+import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
@@ -87,7 +88,7 @@ final class CommandChecker {
             return OfflineCommand.run(List.of(group, "--help"), out, out) == 0
                     && flags(arguments).allMatch(flag -> help.toString(UTF_8).contains(flag + "="));
         }
-        if (group.equals(SnapshotCommand.NAME) || group.equals(StatsCommand.NAME)) {
+        if (Set.of(SnapshotCommand.NAME, BackupCommand.NAME, StatsCommand.NAME).contains(group)) {
             if (arguments.size() == 1) {
                 return true;
             }
@@ -108,9 +109,12 @@ final class CommandChecker {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(text, true, UTF_8);
         List<String> arguments = List.of(subcommand, "--help");
-        int exitCode = group.equals(SnapshotCommand.NAME)
-                ? SnapshotCommand.run(arguments, out, out)
-                : StatsCommand.run(arguments, out, out);
+        int exitCode =
+                switch (group) {
+                    case SnapshotCommand.NAME -> SnapshotCommand.run(arguments, out, out);
+                    case BackupCommand.NAME -> BackupCommand.run(arguments, out, out);
+                    default -> StatsCommand.run(arguments, out, out);
+                };
         return exitCode == 0 ? text.toString(UTF_8) : "";
     }
 

@@ -29,10 +29,12 @@ public final class Backup implements AutoCloseable {
 
     private final EngineSnapshot state;
     private final BoltStream file;
+    private final long appliedIndex;
     private boolean largerThanItsAccount;
     private Runnable onClose = () -> {};
 
-    private Backup(EngineSnapshot state, BoltStream file) {
+    private Backup(EngineSnapshot state, BoltStream file, long appliedIndex) {
+        this.appliedIndex = appliedIndex;
         this.state = state;
         this.file = file;
     }
@@ -46,11 +48,16 @@ public final class Backup implements AutoCloseable {
      */
     public static Backup of(EngineSnapshot state, boolean measured, long index, long term, String storageVersion) {
         try {
-            return new Backup(state, BoltStream.open(buckets(state, measured, index, term, storageVersion)));
+            return new Backup(state, BoltStream.open(buckets(state, measured, index, term, storageVersion)), index);
         } catch (RuntimeException failure) {
             state.close();
             throw failure;
         }
+    }
+
+    /** The index of the last log entry that the copy includes. */
+    public long appliedIndex() {
+        return appliedIndex;
     }
 
     /**

@@ -116,6 +116,11 @@ public final class StateMachine implements AutoCloseable {
         return outcome;
     }
 
+    /** The revision including the open batch. */
+    public long pendingRevision() {
+        return writer.revision();
+    }
+
     /**
      * Whether the open batch is large enough that it should be committed before applying more.
      */

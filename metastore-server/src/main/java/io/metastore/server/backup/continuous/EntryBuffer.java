@@ -1,0 +1,98 @@
+package io.metastore.server.backup.continuous;
+
+import io.metastore.server.replication.EntryListener;
+import io.metastore.storage.state.CommandCodec;
+import io.metastore.storage.state.EntryOrigin;
+import io.metastore.storage.state.StateMachine;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Passes entries from the apply thread to the backup thread. When full, it ends the chain instead of blocking. */
+final class EntryBuffer implements EntryListener {
+    private static final int ENTRY_OVERHEAD_BYTES = 160;
+    private static final int WAKE_BYTES = 256 << 10;
+
+    private final StateMachine state;
+    private final InstantSource clock;
+    private final long maxBytes;
+    private List<AppliedEntry> entries = new ArrayList<>();
+    private long queuedBytes;
+    private long takenBytes;
+    private Position last;
+    private @Nullable String endReason = "not started";
+
+    /** @param endReason why no entries follow these, if so */
+    record Taken(List<AppliedEntry> entries, @Nullable String endReason) {}
+
+    EntryBuffer(StateMachine state, InstantSource clock, long maxBytes) {
+        this.state = state;
+        this.clock = clock;
+        this.maxBytes = maxBytes;
+        this.last = positionOfState();
+    }
+
+    @Override
+    public synchronized void applied(long index, long term, ByteBuffer data) {
+        EntryOrigin origin = CommandCodec.originOf(data);
+        // Sequence numbers start at a random value in each process.
+        long entryId = origin == null ? last.entryId() : origin.sequence();
+        last = new Position(index, term, state.pendingRevision(), entryId, clock.millis());
+        if (queuedBytes + takenBytes >= maxBytes) {
+            end("the backup directory is slower than the writes");
+        }
+        if (endReason == null) {
+            entries.add(new AppliedEntry(last, data));
+            queuedBytes += data.remaining() + ENTRY_OVERHEAD_BYTES;
+            if (queuedBytes >= WAKE_BYTES) {
+                notifyAll();
+            }
+        }
+    }
+
+    @Override
+    public synchronized void stateReplaced() {
+        last = positionOfState();
+        end("the member loaded a Raft snapshot");
+    }
+
+    /** Starts collecting the entries after the returned position. */
+    synchronized Position begin() {
+        entries = new ArrayList<>();
+        queuedBytes = 0;
+        takenBytes = 0;
+        endReason = null;
+        return last;
+    }
+
+    synchronized void end(String reason) {
+        if (endReason == null) {
+            endReason = reason;
+            notifyAll();
+        }
+    }
+
+    /** Releases the entries taken before, and waits until enough are queued for one write. */
+    synchronized void await(long deadlineNanos) throws InterruptedException {
+        takenBytes = 0;
+        while (endReason == null && queuedBytes < WAKE_BYTES && deadlineNanos - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+        }
+    }
+
+    synchronized Taken take() {
+        Taken taken = new Taken(entries, endReason);
+        entries = new ArrayList<>();
+        takenBytes = queuedBytes;
+        queuedBytes = 0;
+        return taken;
+    }
+
+    private Position positionOfState() {
+        return new Position(
+                state.appliedIndex(), state.appliedTerm(), state.store().currentRevision(), 0, clock.millis());
+    }
+}

@@ -1,0 +1,67 @@
+package io.metastore.server.backup.continuous;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+
+/** The point that an operator wants to restore. */
+sealed interface Target {
+
+    /**
+     * A target within one span.
+     *
+     * @param position after the last entry to replay in full
+     * @param revision the revision to restore
+     * @param splitsEntry whether to add those commands of the next entry that precede the next revision
+     */
+    record Point(Span span, Position position, long revision, boolean splitsEntry) {}
+
+    Optional<Point> locate(Span span) throws IOException;
+
+    boolean includes(Position position);
+
+    String describe();
+
+    /** The last moment at which the store had the revision. */
+    record AtRevision(long revision) implements Target {
+        @Override
+        public Optional<Point> locate(Span span) throws IOException {
+            return includes(span.first()) && revision <= span.last().revision()
+                    ? Optional.of(new Point(span, span.lastWhile(this::includes), revision, true))
+                    : Optional.empty();
+        }
+
+        @Override
+        public boolean includes(Position position) {
+            return position.revision() <= revision;
+        }
+
+        @Override
+        public String describe() {
+            return "revision " + revision;
+        }
+    }
+
+    /** The entries that a member had applied at the time. */
+    record AtTime(long millis) implements Target {
+        @Override
+        public Optional<Point> locate(Span span) throws IOException {
+            if (span.periods().stream().noneMatch(period -> period.contains(millis))) {
+                return Optional.empty();
+            }
+            Position position =
+                    span.lastWhile(each -> each.index() <= span.first().index() || includes(each));
+            return Optional.of(new Point(span, position, position.revision(), false));
+        }
+
+        @Override
+        public boolean includes(Position position) {
+            return position.millis() <= millis;
+        }
+
+        @Override
+        public String describe() {
+            return "time " + Instant.ofEpochMilli(millis);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.metastore.server.config;
+
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Continuous backup settings.
+ *
+ * @param interval the longest time between increments
+ * @param snapshotInterval the time between full snapshots
+ * @param retention how far back a restore can go
+ */
+public record BackupConfig(Path directory, Duration interval, Duration snapshotInterval, Duration retention) {
+    private static final Duration MIN_DURATION = Duration.ofMillis(100);
+
+    /** Returns empty if continuous backup is disabled. */
+    static Optional<BackupConfig> from(TypedOptions typed) {
+        Duration interval = duration(typed, Flag.BACKUP_INTERVAL);
+        Duration snapshotInterval = duration(typed, Flag.BACKUP_SNAPSHOT_INTERVAL);
+        Duration retention = duration(typed, Flag.BACKUP_RETENTION);
+        String directory = typed.options().get(Flag.BACKUP_DIR);
+        if (directory.isEmpty()) {
+            return Optional.empty();
+        }
+        if (directory.contains("://")) {
+            typed.problems().add("--backup-dir: expected a directory, found the URL " + directory);
+        }
+        try {
+            return Optional.of(new BackupConfig(Path.of(directory), interval, snapshotInterval, retention));
+        } catch (InvalidPathException invalid) {
+            typed.problems().add("--backup-dir: " + invalid.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private static Duration duration(TypedOptions typed, Flag flag) {
+        String text = typed.options().get(flag);
+        Duration duration = GoDuration.parse(text).orElse(Duration.ZERO);
+        if (duration.compareTo(MIN_DURATION) < 0) {
+            typed.problems()
+                    .add("--%s: expected a duration of at least 100ms, found %s".formatted(flag.flagName(), text));
+        }
+        return duration;
+    }
+}

@@ -1,0 +1,109 @@
+package io.metastore.server.backup.continuous;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.config.BackupConfig;
+import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.process.Eventually;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandCodec;
+import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A state machine with a continuous backup, a manual clock and no Raft. */
+final class BackedUpStore implements AutoCloseable {
+    static final Duration BOUND = Duration.ofSeconds(30);
+
+    final AtomicLong millis =
+            new AtomicLong(Instant.parse("2026-01-01T00:00:00Z").toEpochMilli());
+    final KvEngine engine = new MemoryEngine();
+    final StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
+    final MemberDirectory directory;
+    final ContinuousBackup backup;
+    private long sequence;
+
+    /** @param history stores with the same value apply the same entries */
+    BackedUpStore(Path root, Path scratch, long history) throws IOException {
+        sequence = history << 32;
+        directory = new MemberDirectory(root, "m/1", Files.createTempDirectory(scratch, "data"), SpaceGuard.of());
+        BackupConfig config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
+        backup = new ContinuousBackup(
+                config, directory, state, 1, 1 << 20, Thread::new, () -> Instant.ofEpochMilli(millis.get()));
+    }
+
+    /** Applies one entry, a second after the previous one. */
+    void apply(Command... commands) {
+        millis.addAndGet(1000);
+        long index = state.appliedIndex() + 1;
+        for (Command command : commands) {
+            assertThat(state.apply(command, index, 1)).isInstanceOf(Outcome.Applied.class);
+        }
+        backup.listener().applied(index, 1, ByteBuffer.wrap(CommandCodec.encode(1, sequence++, List.of(commands))));
+        state.commit(index, 1);
+    }
+
+    /** Waits until the age metric reports that the present is restorable. */
+    void awaitBackup() {
+        long start = System.nanoTime();
+        Eventually.await(BOUND, () -> "a current backup", () -> {
+            millis.incrementAndGet();
+            backup.tick(() -> CompletableFuture.completedFuture(null));
+            return System.nanoTime() - start > backup.age().toNanos();
+        });
+    }
+
+    /** Puts each key in an increment of its own. */
+    void putEach(String... keys) {
+        for (String key : keys) {
+            apply(put(key, 0));
+            awaitBackup();
+        }
+    }
+
+    Path chain() throws IOException {
+        List<Path> chains = directory.chains();
+        return chains.get(chains.size() - 1);
+    }
+
+    Path snapshot() throws IOException {
+        try (SnapshotCopy copy = new SnapshotCopy(state)) {
+            return copy.write(chain(), FullSnapshot.name(copy.index(), millis.get()), bytes -> {});
+        }
+    }
+
+    Path incrementOf(long revision) throws IOException {
+        return Chain.read(chain()).spans().get(0).incrementsFrom(0).stream()
+                .filter(increment -> increment.end().revision() >= revision)
+                .findFirst()
+                .orElseThrow()
+                .file();
+    }
+
+    static Command put(String key, long lease) {
+        return new Command.Put(PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8(key))
+                .setLease(lease)
+                .build());
+    }
+
+    @Override
+    public void close() {
+        backup.close();
+        state.close();
+        engine.close();
+    }
+}

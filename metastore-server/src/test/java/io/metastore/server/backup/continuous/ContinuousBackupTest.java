@@ -1,0 +1,361 @@
+package io.metastore.server.backup.continuous;
+
+import static io.metastore.server.backup.continuous.BackedUpStore.put;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.metastore.api.rpc.AuthRoleAddRequest;
+import io.metastore.api.rpc.AuthUserAddRequest;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.server.backup.Progress;
+import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.server.process.Eventually;
+import io.metastore.storage.auth.AuthChange;
+import io.metastore.storage.bolt.BoltFile;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.lease.Lease;
+import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Timeout(120)
+class ContinuousBackupTest {
+    @TempDir
+    Path scratch;
+
+    private Path root;
+    private BackedUpStore store;
+
+    private record Run(int exitCode, String output) {}
+
+    @BeforeEach
+    void start() throws IOException {
+        root = Files.createDirectory(scratch.resolve("volume")).resolve("backup");
+        store = new BackedUpStore(root, scratch, 1);
+        store.awaitBackup();
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+    }
+
+    @Test
+    void restoresLeasesUsersAndRolesOfRevisionsInsideOneEntry() throws IOException {
+        store.apply(
+                grant(1),
+                put("a", 1),
+                grant(2),
+                new Command.ChangeAuth(new AuthChange.AddRole(
+                        AuthRoleAddRequest.newBuilder().setName("r").build())),
+                put("b", 2),
+                new Command.ChangeAuth(new AuthChange.AddUser(AuthUserAddRequest.newBuilder()
+                        .setName("u")
+                        .setHashedPassword("aGFzaA==")
+                        .build())),
+                new Command.RevokeExpired(List.of(1L, 2L), 1),
+                new Command.Compact(
+                        CompactionRequest.newBuilder().setRevision(5).build()));
+        store.awaitBackup();
+
+        assertThat(restored(1)).isEqualTo("revision 1, 0 keys, leases [1], users [], roles []");
+        assertThat(restored(2)).isEqualTo("revision 2, 1 keys, leases [1, 2], users [], roles [r]");
+        assertThat(restored(3)).isEqualTo("revision 3, 2 keys, leases [1, 2], users [u], roles [r]");
+        assertThat(restored(4)).isEqualTo("revision 4, 1 keys, leases [2], users [u], roles [r]");
+        assertThat(restored(5)).isEqualTo("revision 5, 0 keys, leases [], users [u], roles [r]");
+    }
+
+    @Test
+    void restoresToTheMillisecondAndRefusesUnconfirmedTimes() throws IOException {
+        store.apply(grant(7));
+        long granted = store.millis.get();
+        store.putEach("a");
+
+        assertThat(restored(new Target.AtTime(granted - 1))).contains("leases []");
+        assertThat(restored(new Target.AtTime(granted))).contains("revision 1,", "leases [7]");
+        assertThatThrownBy(() -> restored(new Target.AtTime(store.millis.get() + 1)))
+                .hasMessageEndingWith("before it is 2");
+        assertThatThrownBy(() -> restored(new Target.AtTime(0))).hasMessageEndingWith("first restorable revision is 1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"missing,gap after", "truncated,truncated", "body,checksum mismatch", "version,backup format 0"})
+    void refusesRevisionsAfterABadIncrementUntilTheNextSnapshot(String fault, String message) throws IOException {
+        store.putEach("a", "b", "c", "d");
+        store.snapshot();
+        Path file = store.incrementOf(3);
+        switch (fault) {
+            case "missing" -> Files.delete(file);
+            case "truncated" -> Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 1));
+            default -> flip(file, fault.equals("body") ? 60 : 7);
+        }
+
+        Run verify = run("verify");
+        assertThat(verify.exitCode()).isEqualTo(1);
+        assertThat(verify.output()).contains(message, "no chain has revisions 3 to 4");
+        Run restore = run("restore", "--to-revision=4", "--data-dir=" + scratch.resolve("restored"));
+        assertThat(restore.exitCode()).isEqualTo(1);
+        assertThat(restore.output()).contains(message, "the last restorable revision before it is 2");
+        assertThat(scratch.resolve("restored")).doesNotExist();
+        assertThat(restored(2)).contains("1 keys");
+        assertThat(restored(5)).contains("4 keys");
+    }
+
+    @Test
+    void detectsACorruptByteAnywhereInAnIncrement() throws IOException {
+        store.putEach("a");
+        Path file = store.incrementOf(2);
+        for (int offset = 0; offset < Files.size(file); offset++) {
+            flip(file, offset);
+            assertThatThrownBy(() -> Increment.open(file).verify()).isInstanceOf(IOException.class);
+            flip(file, offset);
+        }
+        assertThat(run("verify").exitCode()).isZero();
+    }
+
+    @Test
+    void usesAnotherMemberInsteadOfACorruptOne() throws IOException {
+        try (BackedUpStore peer = new BackedUpStore(root, scratch, 1)) {
+            peer.putEach("a", "b");
+            store.putEach("a", "b", "c");
+            assertThat(restored(3)).contains("2 keys");
+            flip(store.incrementOf(2), 60);
+            assertThat(restored(3)).contains("2 keys");
+        }
+    }
+
+    @Test
+    void refusesToChooseBetweenHistoriesWithEqualIdsIndexesAndRevisions() throws IOException {
+        try (BackedUpStore other = new BackedUpStore(root, scratch, 2)) {
+            other.apply(put("x", 0), put("y", 0));
+            other.awaitBackup();
+            store.apply(put("a", 0), put("a", 0));
+            store.awaitBackup();
+            flip(Chain.read(store.chain()).spans().get(0).snapshots().get(0).file(), 9000);
+            for (long revision : List.of(2L, 3L)) {
+                assertThatThrownBy(() -> restored(revision))
+                        .hasMessageContainingAll(
+                                "different clusters",
+                                store.chain().toString(),
+                                other.chain().toString());
+            }
+            root = other.directory.path();
+            assertThat(restored(3)).contains("2 keys");
+        }
+    }
+
+    @Test
+    void retentionKeepsTheNewestIntactSnapshotBeforeTheCutoff() throws IOException {
+        store.putEach("a");
+        store.snapshot();
+        long second = store.millis.get();
+        store.putEach("b");
+        flip(store.snapshot(), 9000);
+        store.putEach("c");
+
+        Retention.apply(store.directory.chains(), store.chain(), second - 1);
+        assertThat(restored(1)).contains("0 keys");
+
+        Retention.apply(store.directory.chains(), store.chain(), Long.MAX_VALUE);
+        assertThatThrownBy(() -> restored(1)).hasMessageEndingWith("first restorable revision is 2");
+        assertThat(restored(4)).contains("3 keys");
+    }
+
+    @Test
+    void retentionDeletesAnOldChainOnlyForAnIntactNewOne() throws IOException {
+        store.putEach("a");
+        Path old = store.chain();
+        store.backup.listener().stateReplaced();
+        store.putEach("b");
+        store.backup.close();
+        Path partial = Files.createFile(old.resolve("partial-1.tmp"));
+        Path snapshot =
+                Chain.read(store.chain()).spans().get(0).snapshots().get(0).file();
+
+        flip(snapshot, 9000);
+        Retention.apply(store.directory.chains(), null, Long.MAX_VALUE);
+        assertThat(partial).doesNotExist();
+        assertThat(restored(2)).contains("1 keys");
+
+        flip(snapshot, 9000);
+        Retention.apply(store.directory.chains(), null, Long.MAX_VALUE);
+        assertThat(old).doesNotExist();
+        assertThat(restored(3)).contains("2 keys");
+    }
+
+    @Test
+    void resumesWhenAnUnmountedVolumeReturns() throws IOException {
+        Metrics metrics = new Metrics();
+        store.backup.bindTo(metrics);
+        Path volume = scratch.resolve("volume");
+        Files.move(volume, scratch.resolve("unmounted"));
+        store.apply(put("a", 0));
+        Eventually.await(
+                BackedUpStore.BOUND, metrics::text, () -> metrics.text().matches("(?s).*interruptions_total [2-9].*"));
+        assertThat(volume).doesNotExist();
+
+        Files.createDirectory(volume);
+        store.putEach("b");
+        assertThat(restored(3)).contains("2 keys");
+    }
+
+    @Test
+    void hungDirectoryBlocksNeitherWritesNorShutdown() {
+        synchronized (store.directory) { // hangs the creation of the next chain
+            store.backup.listener().stateReplaced();
+            long hung = System.nanoTime();
+            Eventually.await(
+                    BackedUpStore.BOUND, () -> "a blocked writer", () -> Thread.getAllStackTraces().values().stream()
+                            .anyMatch(stack ->
+                                    stack.length > 0 && stack[0].toString().contains("IncrementLoop.open")));
+            for (int i = 0; i < 30; i++) {
+                store.apply(put("k".repeat(100_000), 0));
+                store.backup.tick(() -> CompletableFuture.completedFuture(null));
+            }
+            store.backup.close();
+
+            assertThat(System.nanoTime() - hung).isLessThan(store.backup.age().toNanos());
+            EntryBuffer.Taken held = ((EntryBuffer) store.backup.listener()).take();
+            assertThat(held.entries()).hasSize(11); // 1 MiB
+            assertThat(held.endReason()).contains("slower than the writes");
+        }
+    }
+
+    @Test
+    void stalledSnapshotReleasesTheStateAndLeavesNoFile() throws IOException {
+        Path directory = Files.createDirectory(scratch.resolve("stalled"));
+        try (SnapshotCopy copy = new SnapshotCopy(store.state)) {
+            assertThatThrownBy(() -> copy.write(directory, "a.db", bytes -> copy.closeIfStalled(Duration.ZERO)))
+                    .hasMessageContaining("canceled");
+            Eventually.await(BackedUpStore.BOUND, () -> "no open backup", () -> store.state.openBackups() == 0);
+        }
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void leavesFreeSpaceOnTheMembersDisk() throws IOException {
+        MemberDirectory directory = new MemberDirectory(root, "m", scratch, SpaceGuard.of(scratch));
+        directory.createChain(Instant.EPOCH);
+        assertThatThrownBy(() -> directory.requireSpace(scratch.toFile().getUsableSpace()))
+                .hasMessageContaining("reserved");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void idleMemberStaysCurrentWithFewOwnerOnlyFiles() throws IOException {
+        for (int i = 0; i < 10; i++) {
+            store.awaitBackup();
+        }
+        store.backup.close();
+        assertThat(Chain.list(store.chain())).hasSizeLessThan(7);
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.toList()) {
+                assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                        .endsWith("------");
+            }
+        }
+    }
+
+    @Test
+    void listsTheLargestDeletesByPrefixAndTime() {
+        store.apply(grant(1), put("/a/1", 1), put("/a/2", 1), put("/b/1", 0));
+        store.apply(new Command.RevokeExpired(List.of(1L), 1));
+        store.apply(new Command.DeleteRange(DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("/b/1"))
+                .build()));
+        Instant last = Instant.ofEpochMilli(store.millis.get());
+        store.awaitBackup();
+
+        assertThat(run("deletes", "--limit=1").output())
+                .containsPattern("5 +\\S+ +2 +/a/1")
+                .doesNotContain("/b/");
+        for (String filter : List.of("--prefix=/b/", "--since=" + last)) {
+            assertThat(run("deletes", filter).output())
+                    .containsPattern("6 +" + last + " +1 +/b/1")
+                    .doesNotContain("/a/");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--name=a,exactly one of",
+        "--to-revision=0,must be positive",
+        "--to-time=2026-01-01T00:00:00,with a zone"
+    })
+    void rejectsBadTargets(String option, String message) {
+        Run run = run("restore", option);
+        assertThat(run.exitCode()).isEqualTo(128);
+        assertThat(run.output()).contains(message);
+    }
+
+    private Run run(String... arguments) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(text, true, StandardCharsets.UTF_8);
+        int exitCode = BackupCommand.run(
+                Stream.concat(Stream.of(arguments), Stream.of(root.toString())).toList(), out, out);
+        return new Run(exitCode, text.toString(StandardCharsets.UTF_8));
+    }
+
+    private String restored(long revision) throws IOException {
+        return restored(new Target.AtRevision(revision));
+    }
+
+    private String restored(Target target) throws IOException {
+        Path file = scratch.resolve("export.db");
+        new Export(List.of(root), target, Progress.none(), warning -> {}).to(file);
+        try (KvEngine engine = new MemoryEngine();
+                BoltFile snapshot = BoltFile.open(file)) {
+            StateMachine.restore(engine, snapshot, List.of(), 0, 1, 1, bytes -> {});
+            try (StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
+                return "revision %s, %s keys, leases %s, users %s, roles %s"
+                        .formatted(
+                                state.store().currentRevision(),
+                                state.store().liveKeys(),
+                                state.leases().all().stream()
+                                        .map(Lease::id)
+                                        .sorted()
+                                        .toList(),
+                                state.auth().state().userNames(),
+                                state.auth().state().roleNames());
+            }
+        }
+    }
+
+    private static Command grant(long id) {
+        return new Command.LeaseGrant(
+                LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build());
+    }
+
+    private static void flip(Path file, int offset) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[offset] ^= 1;
+        Files.write(file, bytes);
+    }
+}

@@ -1,0 +1,46 @@
+package io.metastore.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BackupConfigTest {
+    @Test
+    void readsFlagsEnvironmentAndYaml(@TempDir Path directory) throws Exception {
+        BackupConfig expected =
+                new BackupConfig(Path.of("b"), Duration.ofSeconds(5), Duration.ofHours(6), Duration.ofHours(72));
+        Path yaml = Files.writeString(directory.resolve("c.yaml"), "backup-dir: b\nbackup-retention: 72h\n");
+
+        assertThat(parse(Map.of())).isEmpty();
+        assertThat(parse(Map.of(), "--backup-dir=b", "--backup-retention=72h")).contains(expected);
+        assertThat(parse(Map.of("ETCD_BACKUP_DIR", "b", "ETCD_BACKUP_RETENTION", "72h")))
+                .contains(expected);
+        assertThat(parse(Map.of(), "--config-file=" + yaml)).contains(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--backup-dir,s3://bucket",
+        "--backup-retention,0",
+        "--backup-interval,1ms",
+        "--backup-snapshot-interval,-1h"
+    })
+    void rejectsInvalidValues(String flag, String value) {
+        assertThatThrownBy(() -> parse(Map.of(), flag + "=" + value)).hasMessageContainingAll(flag.substring(2), value);
+    }
+
+    private static Optional<BackupConfig> parse(Map<String, String> environment, String... line) throws Exception {
+        return ServerConfig.from(Options.of(Arguments.parse(List.of(line)), environment))
+                .backup();
+    }
+}

@@ -30,7 +30,7 @@ record AuditServerSetup(String name, ServerProgram program) implements ServerSet
                 counter(metrics, "metastore_audit_lost_total")));
     }
 
-    private static String metrics(ServerProcess server) {
+    static String metrics(ServerProcess server) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + server.endpoint() + "/metrics"))
                 .timeout(LIMIT)
                 .build();

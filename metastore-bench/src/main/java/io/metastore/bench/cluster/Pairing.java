@@ -61,6 +61,16 @@ public enum Pairing {
                             "ours with audit", ours(launcher), launcher.dir().resolve("audit.log")));
         }
     },
+    /** MetaStore without and with a continuous backup on the same disk. */
+    OURS_AND_BACKUP {
+        @Override
+        public List<ServerSetup> sides(ServerLauncher launcher) {
+            return List.of(
+                    new ServerSetup.Plain("ours", ours(launcher)),
+                    BackupServerSetup.of(
+                            "ours with backup", ours(launcher), launcher.dir().resolve("backup")));
+        }
+    },
     /** MetaStore without and with per-call latency metrics. */
     OURS_AND_METRICS {
         @Override

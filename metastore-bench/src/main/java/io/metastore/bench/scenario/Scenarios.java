@@ -27,6 +27,7 @@ public final class Scenarios {
                 new Suite(Pairing.OURS_AND_AUTH, 1, ThroughputScenarios.putAndGet("auth", Goal.atLeast(0.9))),
                 new Suite(Pairing.ETCD_AND_AUTH, 1, ThroughputScenarios.putAndGet("auth-etcd", null)),
                 new Suite(Pairing.OURS_AND_AUDIT, 1, ThroughputScenarios.putAndGet("audit", Goal.atLeast(0.97))),
+                new Suite(Pairing.OURS_AND_BACKUP, 1, ThroughputScenarios.putAndGet("backup", Goal.atLeast(0.95))),
                 new Suite(Pairing.OURS_AND_METRICS, 1, ThroughputScenarios.putAndGet("metrics", Goal.atLeast(0.97))),
                 new Suite(Pairing.OURS_AND_OURS, 1, ThroughputScenarios.putAndGet("control", null)),
                 new Suite(Pairing.OVER_TLS, 1, ThroughputScenarios.putAndGet("tls", Goal.atLeast(2))),

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.metastore.embedded.testing.TestCluster;
 import io.metastore.embedded.testing.TestMember;
 import java.io.InputStream;
+import java.net.URI;
+import java.net.URLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -36,8 +38,12 @@ final class ShadedJarHost {
             System.out.println("keys: " + lagging.client().scan("k").count());
             System.out.println("metrics: " + metrics(cluster).contains("etcd_server_has_leader 1"));
         }
-        try (MetaStore store = MetaStore.inMemory().start()) {
+        try (MetaStore store = MetaStore.inMemory()
+                .listen(URI.create("http://127.0.0.1:0"))
+                .flags("--enable-console")
+                .start()) {
             store.client().lock("lock").close();
+            useConsole(store.clientEndpoints().get(0));
         }
         try {
             MetaStore.onDisk(Path.of("data")).start().close();
@@ -49,6 +55,16 @@ final class ShadedJarHost {
                 + System.getProperties().stringPropertyNames().stream()
                         .filter(name -> !properties.contains(name) && !name.equals("user.timezone"))
                         .toList());
+    }
+
+    private static void useConsole(URI endpoint) throws Exception {
+        System.out.println("console page: "
+                + body(endpoint.resolve("/console/").toURL().openConnection()).contains("app.js"));
+        URLConnection query = endpoint.resolve("/console/api/overview").toURL().openConnection();
+        query.setRequestProperty("X-MetaStore-Console", "1");
+        query.setDoOutput(true);
+        query.getOutputStream().write("{}".getBytes(UTF_8));
+        System.out.println("console query: " + body(query).contains("\"lag\":"));
     }
 
     private static String metrics(TestCluster cluster) throws Exception {
@@ -65,6 +81,10 @@ final class ShadedJarHost {
         HttpsURLConnection connection = (HttpsURLConnection)
                 cluster.leader().clientEndpoint().resolve("/metrics").toURL().openConnection();
         connection.setSSLSocketFactory(tls.getSocketFactory());
+        return body(connection);
+    }
+
+    private static String body(URLConnection connection) throws Exception {
         try (InputStream body = connection.getInputStream()) {
             return new String(body.readAllBytes(), UTF_8);
         }

@@ -67,6 +67,23 @@ class ConsoleTest {
     }
 
     @Test
+    void servesOnlyWebAssets() throws Exception {
+        start();
+        try (RawHttp http = connect()) {
+            assertThat(http.exchange("GET", "/console/app.js", Map.of(), new byte[0])
+                            .headers())
+                    .containsEntry("content-type", "text/javascript; charset=utf-8")
+                    .containsKey("content-security-policy");
+            for (String path : List.of("missing.js", "package.json", "lib/", "%2e%2e/Console.class", "api/session")) {
+                assertThat(http.exchange("GET", "/console/" + path, Map.of(), new byte[0])
+                                .status())
+                        .as(path)
+                        .isEqualTo(404);
+            }
+        }
+    }
+
+    @Test
     void refusesCrossSiteRequestsWhileTheGatewayKeepsCors() throws Exception {
         start();
         String other = "http://other.example";

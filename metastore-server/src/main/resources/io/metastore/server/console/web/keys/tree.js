@@ -1,0 +1,112 @@
+/** @import { Bytes } from "../lib/bytes.js" */
+import { query } from "../lib/api.js";
+import { escapeBytes } from "../lib/bytes.js";
+import { keyCount, size } from "../lib/format.js";
+import { button, code, h } from "../ui/dom.js";
+import { load, placeholder } from "../ui/states.js";
+import { addTreeKeyboard } from "./tree-keyboard.js";
+
+/** @typedef {{name: string, isPrefix: boolean, keys: string, bytes: string, bytesExact: boolean}} TreeChild */
+
+/** A lazily loaded key tree. It remembers open prefixes and loaded pages across reloads. */
+export class KeyTree {
+  element = h("div", { role: "tree", "aria-label": "Keys", tabindex: 0 });
+  prefix = "";
+  delimiter = "/";
+  selected = "";
+  /** @type {Map<Bytes, boolean>} */
+  #expanded = new Map();
+  /** @type {Map<Bytes, number>} */
+  #loadedPages = new Map();
+  #onSelect;
+
+  /** @param {(key: Bytes) => void} onSelect */
+  constructor(onSelect) {
+    this.#onSelect = onSelect;
+    addTreeKeyboard(this.element);
+  }
+
+  reload() {
+    this.element.replaceChildren(this.#page(this.prefix, 1));
+  }
+
+  /**
+   * @param {Bytes} prefix
+   * @param {number} level
+   * @returns {HTMLElement}
+   */
+  #page(prefix, level, from = "", number = 1) {
+    return load(async () => {
+      /** @type {{children: TreeChild[], next?: string}} */
+      const { children, next } = await query("children", {
+        prefix: btoa(prefix),
+        delimiter: btoa(this.delimiter),
+        from,
+      });
+      if (!children.length) return placeholder("No keys to show.");
+      const isSoleRoot = level === 1 && !from && children.length === 1;
+      const page = h("div", {}, ...children.map((child) => this.#node(child, prefix, level, isSoleRoot)));
+      if (!next) return page;
+      const nextPage = () => this.#page(prefix, level, next, number + 1);
+      const more = treeItem(level, () => {
+        this.#loadedPages.set(prefix, number + 1);
+        more.previousElementSibling?.querySelector("button")?.focus();
+        more.replaceWith(nextPage());
+      });
+      more.append(h("span", { class: "accent" }, "Show more"));
+      page.append(number < (this.#loadedPages.get(prefix) ?? 1) ? nextPage() : more);
+      return page;
+    });
+  }
+
+  /**
+   * @param {TreeChild} child
+   * @param {Bytes} parent
+   * @param {number} level
+   * @param {boolean} openByDefault
+   */
+  #node(child, parent, level, openByDefault) {
+    const name = atob(child.name);
+    const group = h("div", { role: "group" });
+    const item = treeItem(level, () =>
+      child.isPrefix ? expand(item.ariaExpanded !== "true") : this.#select(name, item),
+    );
+    /** @param {boolean} open */
+    const expand = (open) => {
+      this.#expanded.set(name, open);
+      item.ariaExpanded = String(open);
+      group.replaceChildren(open ? this.#page(name, level + 1) : "");
+    };
+    const label = (level > 1 && name.slice(parent.length)) || name;
+    item.title = escapeBytes(name);
+    item.ariaSelected = String(!child.isPrefix && name === this.selected);
+    item.append(code(escapeBytes(label)), h("small", { class: "muted" }, summary(child)));
+    if (!child.isPrefix) return h("div", {}, item);
+    expand(this.#expanded.get(name) || this.selected.startsWith(name) || openByDefault);
+    return h("div", {}, item, group);
+  }
+
+  /**
+   * @param {Bytes} key
+   * @param {HTMLElement} item
+   */
+  #select(key, item) {
+    this.element.querySelector("[aria-selected=true]")?.setAttribute("aria-selected", "false");
+    item.ariaSelected = "true";
+    this.selected = key;
+    this.#onSelect(key);
+  }
+}
+
+/**
+ * @param {number} level
+ * @param {() => void} action
+ */
+function treeItem(level, action) {
+  return button("", action, { role: "treeitem", "aria-level": level, tabindex: -1 });
+}
+
+/** @param {TreeChild} child */
+function summary({ isPrefix, keys, bytes, bytesExact }) {
+  return isPrefix ? `${keyCount(keys)} · ${bytesExact ? "" : "≈ "}${size(bytes)}` : size(bytes);
+}

@@ -1,0 +1,52 @@
+/** @import { Bytes } from "../lib/bytes.js" */
+import { keyDetail } from "../keys/detail.js";
+import { openEditor } from "../keys/editor.js";
+import { keyUrl } from "../keys/link.js";
+import { KeyTree } from "../keys/tree.js";
+import { unescapeBytes } from "../lib/bytes.js";
+import { button, card, field, h, stack } from "../ui/dom.js";
+import { form, load, placeholder } from "../ui/states.js";
+
+/**
+ * @param {AbortSignal} _signal
+ * @param {URLSearchParams} parameters
+ */
+export function keysPage(_signal, parameters) {
+  const tree = new KeyTree(show);
+  const detail = h("div", { tabindex: -1 }, card("", placeholder("Select a key to see its value and history.")));
+  const prefix = h("input", { placeholder: "All keys", size: 32 });
+  const delimiter = h("input", { value: tree.delimiter, placeholder: "None", size: 5 });
+
+  /** @param {Bytes} key */
+  function show(key) {
+    history.replaceState(null, "", keyUrl(key));
+    detail.replaceChildren(load(() => keyDetail(key, () => reveal(key))));
+  }
+
+  /** @param {Bytes} key empty for none */
+  function reveal(key) {
+    tree.selected = key;
+    tree.reload();
+    if (key) show(key);
+    detail.focus({ preventScroll: true });
+  }
+
+  function list() {
+    tree.prefix = unescapeBytes(prefix.value);
+    tree.delimiter = unescapeBytes(delimiter.value);
+    tree.reload();
+  }
+
+  reveal(unescapeBytes(parameters.get("key") ?? ""));
+  return stack(
+    form(
+      "row",
+      list,
+      field("Prefix", prefix),
+      field("Delimiter", delimiter),
+      h("button", {}, "List"),
+      button("New key", () => openEditor(tree.prefix, undefined, reveal), { class: "primary trailing" }),
+    ),
+    h("div", { class: "browser" }, card("", tree.element), detail),
+  );
+}

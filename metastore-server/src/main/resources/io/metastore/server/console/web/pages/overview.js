@@ -1,0 +1,120 @@
+/** @import { RequestTotals } from "../lib/rates.js" */
+/** @import { Child } from "../ui/dom.js" */
+import { query } from "../lib/api.js";
+import { count, duration, hexId, size } from "../lib/format.js";
+import { rates } from "../lib/rates.js";
+import { chart, WINDOW_SECONDS } from "../ui/chart.js";
+import { badge, card, code, h, muted, row, stack, table } from "../ui/dom.js";
+import { errorNotice, poll } from "../ui/states.js";
+
+/**
+ * @typedef {{id: string, name: string, clientUrls: string[], learner: boolean, lag?: string,
+ *   backupAgeSeconds?: number}} Member
+ * @typedef {{self: string, leader: string, term: string, revision: string, keys: string, members: Member[],
+ *   storage?: {bytes: string, bytesInUse: string, quota: string}, alarms: {member: string, type: string}[],
+ *   requests: RequestTotals}} Overview
+ * @typedef {{time: number, totals: RequestTotals}} Reading
+ */
+
+const REFRESH_MILLIS = 2000;
+
+/** @param {AbortSignal} signal */
+export function overviewPage(signal) {
+  /** @type {Reading[]} */
+  let readings = [];
+  return poll(signal, REFRESH_MILLIS, async () => {
+    /** @type {Overview} */
+    const overview = await query("overview");
+    const now = performance.now() / 1000;
+    readings = [
+      ...readings.filter(({ time }) => now - time <= WINDOW_SECONDS),
+      { time: now, totals: overview.requests },
+    ];
+    return stack(
+      ...overview.alarms.map(({ type, member }) => errorNotice(`Alarm ${type} on member ${nameOf(member, overview)}`)),
+      h(
+        "div",
+        { class: "columns stats" },
+        leaderStat(overview),
+        stat("Keys", count(overview.keys), `Revision ${overview.revision}`),
+        storageStat(overview),
+        backupStat(overview),
+      ),
+      charts(readings, now),
+      card(
+        "Members",
+        table(
+          ["Name", "Role", "ID", "Client URLs", "Lag (entries)", "Backup age"],
+          overview.members.map((member) => memberRow(member, overview)),
+        ),
+      ),
+    );
+  });
+}
+
+/** @type {(id: string, overview: Overview) => string} */
+const nameOf = (id, { members }) => members.find((member) => member.id === id)?.name || hexId(id);
+
+/** @type {(title: string, value: Child, note: string, ...extras: Child[]) => HTMLElement} */
+const stat = (title, value, note, ...extras) => card(title, h("strong", {}, value), muted(note), ...extras);
+
+/** @param {Overview} overview */
+function leaderStat(overview) {
+  const name = overview.leader === "0" ? h("span", { class: "bad" }, "No leader") : nameOf(overview.leader, overview);
+  return stat("Leader", name, `Term ${overview.term}${overview.alarms.length ? "" : " · no alarms"}`);
+}
+
+/** @param {Overview} overview */
+function storageStat({ storage }) {
+  if (!storage) return stat("Database size", "–", "Needs the root role");
+  const { bytes, bytesInUse, quota } = storage;
+  const limited = Number(quota) > 0;
+  return stat(
+    "Database size",
+    size(bytes),
+    `${size(bytesInUse)} in use · ${limited ? size(quota) : "no"} quota`,
+    limited ? h("progress", { value: bytes, max: quota, "aria-label": "Quota used" }) : "",
+  );
+}
+
+/** @param {Overview} overview */
+function backupStat({ members }) {
+  const ages = members.map((member) => member.backupAgeSeconds ?? Infinity);
+  const newest = Math.min(...ages);
+  return Number.isFinite(newest)
+    ? stat("Backup age", duration(newest), `Newest backup, by ${members[ages.indexOf(newest)].name}`)
+    : stat("Backup age", "–", "No member reports a backup");
+}
+
+/**
+ * @param {Reading[]} readings
+ * @param {number} now
+ */
+function charts(readings, now) {
+  const points = readings
+    .slice(1)
+    .map(({ time, totals }, i) => ({ age: now - time, ...rates(readings[i].totals, totals, time - readings[i].time) }));
+  /** @param {keyof points[0]} name */
+  const series = (name) => points.map((point) => point[name]);
+  return h(
+    "div",
+    { class: "columns" },
+    chart("Requests per second", series("age"), { Reads: series("reads"), Writes: series("writes") }),
+    chart("Latency (ms)", series("age"), { p99: series("p99"), Mean: series("mean") }),
+  );
+}
+
+/**
+ * @param {Member} member
+ * @param {Overview} overview
+ */
+function memberRow({ id, name, clientUrls, learner, lag, backupAgeSeconds }, { self, leader }) {
+  return [
+    row(name || "(not started)", id === self ? muted("(this member)") : ""),
+    id === leader ? badge("Leader", "good") : badge(learner ? "Learner" : "Follower"),
+    code(hexId(id)),
+    code(clientUrls.join("\n")),
+    lag === undefined ? badge("No response", "bad") : count(lag),
+    backupAgeSeconds === undefined ? "–" : duration(backupAgeSeconds),
+  ];
+}

@@ -1,0 +1,164 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { click, expectText, fill, open, screenshot, submit } from "./support/browser.js";
+import { base64, Member } from "./support/member.js";
+
+const member = await Member.create();
+before(() => member.start(["--enable-console"]));
+after(() => member.destroy());
+
+const openKey = (t, key) => open(t, member, `keys?${new URLSearchParams({ key })}`);
+const assertStored = async (key, value) => assert.equal((await member.get(key)).value, base64(value));
+
+test("an empty member explains each empty page", async (t) => {
+  const page = await open(t, member, "keys");
+  await expectText(page, "No keys to show");
+  await page.getByRole("link", { name: "Leases" }).click();
+  await expectText(page, "No leases to show");
+  await page.getByRole("link", { name: "Traffic" }).click();
+  await expectText(page, "Sampling is off");
+});
+
+test("the tree loads lazily, pages and works by keyboard", async (t) => {
+  const keys = Array.from({ length: 120 }, (_, i) => `/jobs/${100 + i}`);
+  await member.putAll([...keys, "/services/api/1", "/services/api/2", "/locks/migration"], "queued");
+  const page = await open(t, member, "keys");
+  await fill(page, "Prefix", "/j");
+  await page.keyboard.press("Enter");
+  await expectText(page, "Show more");
+  await expectText(page, "120 keys");
+  assert.equal(await page.getByRole("treeitem", { level: 2 }).count(), 101);
+  for (const key of ["Tab", "Tab", "Tab", "Tab", "End", "Enter"]) await page.keyboard.press(key);
+  await page.getByTitle("/jobs/219").waitFor();
+  assert.equal(await page.getByRole("treeitem", { level: 2 }).count(), 120);
+  for (const key of ["ArrowDown", "Enter", "ArrowLeft", "ArrowLeft"]) await page.keyboard.press(key);
+  await page.getByRole("heading", { name: "/jobs/200" }).waitFor();
+  assert.equal(await page.getByRole("treeitem").count(), 1);
+});
+
+test("history shows a diff and restores a version", async (t) => {
+  const key = "/config/checkout/limits";
+  const first = '{"tenant":9007199254740993,"replicas":3,"timeout":"5s"}';
+  const revision = await member.put(key, first);
+  await member.put(key, first.replace(":3", ":5"));
+  await member.putAll(["/config/checkout/features", "/config/checkout/routes", "/config/search/limits"], "{}");
+  const page = await openKey(t, key);
+  await expectText(page, '"tenant": 9007199254740993');
+  assert.equal(await page.locator("del").textContent(), '-   "replicas": 3,');
+  assert.equal(await page.locator("ins").textContent(), '+   "replicas": 5,');
+  await page.getByRole("treeitem", { selected: true }).waitFor();
+  await screenshot(page, "keys");
+  await click(page, `Rev ${revision}`);
+  await click(page, "Restore this version");
+  await submit(page, "Restore");
+  await assertStored(key, first);
+});
+
+test("history pages back to the compaction", async (t) => {
+  const revisions = [];
+  for (let i = 1; i <= 14; i++) revisions.push(await member.put("counter", `value ${i}`));
+  await member.call("kv/compaction", { revision: revisions[2] });
+  const page = await openKey(t, "counter");
+  await click(page, "Older");
+  await expectText(page, "Older versions have been compacted");
+  await click(page, `Rev ${revisions[2]}`);
+  await expectText(page, "value 3");
+});
+
+test("a key is created, deleted and restored", async (t) => {
+  const page = await open(t, member, "keys");
+  await click(page, "New key");
+  await fill(page, "Key", "grüße");
+  await fill(page, "Value", "你好");
+  await submit(page, "Save");
+  await click(page, "Delete");
+  await submit(page, "Delete");
+  assert.equal(await member.get("grüße"), undefined);
+  await click(page, "Restore this version");
+  await submit(page, "Restore");
+  await assertStored("grüße", "你好");
+});
+
+test("an edit keeps the BOM, CRLF, large numbers and the lease", async (t) => {
+  const { ID } = await member.call("lease/grant", { ID: "9223372036854775001", TTL: 600 });
+  const value = '\ufeff{\r\n"id": 12345678901234567890\r\n}';
+  await member.put("windows", value, ID);
+  const page = await openKey(t, "windows");
+  await click(page, "Edit");
+  for (const key of ["Control+End", "Enter"]) await page.keyboard.press(key);
+  await submit(page, "Save");
+  await assertStored("windows", `${value}\r\n`);
+  assert.equal((await member.get("windows")).lease, ID);
+});
+
+test("a conflict keeps both the stored value and the draft", async (t) => {
+  await member.put("contended", "original");
+  const page = await openKey(t, "contended");
+  await click(page, "Edit");
+  await fill(page, "Value", "mine");
+  const revision = await member.put("contended", "theirs");
+  await page.getByRole("button", { name: "Save" }).dblclick({ delay: 100 });
+  await expectText(page, `Conflict: the key was written at revision ${revision}`);
+  await assertStored("contended", "theirs");
+  await screenshot(page, "conflict");
+  await submit(page, "Overwrite");
+  await assertStored("contended", "mine");
+
+  await click(page, "Delete");
+  await member.put("contended", "newer");
+  await click(page.getByRole("dialog"), "Delete");
+  await expectText(page, "Conflict");
+  await assertStored("contended", "newer");
+});
+
+test("markup is shown as text", async (t) => {
+  const markup = '<img src="x"><b>bold';
+  await member.put(markup, "<b>old");
+  await member.put(markup, markup);
+  const page = await openKey(t, markup);
+  for (const place of ["[role=tree]", "h2", "pre", ".diff"]) await expectText(page.locator(place), markup);
+  assert.equal(await page.locator("main img, main b").count(), 0);
+  await click(page, "Watch");
+  await expectText(page, "Live");
+  await member.put(markup, markup);
+  await expectText(page.locator("td"), markup);
+  assert.equal(await page.locator("main img, main b").count(), 0);
+  assert.match((await page.reload()).headers()["content-security-policy"], /^default-src 'none'; script-src 'self';/);
+});
+
+test("binary keys are escaped and binary values are edited as hex", async (t) => {
+  const key = [0x6b, 0, 0xff, 0x5c];
+  await member.put(key, [0xc3, 0x28, 0]);
+  const page = await open(t, member, "keys");
+  await page.getByText(String.raw`k\x00\xff\\`).click();
+  await expectText(page, "c3 28 00");
+  await screenshot(page, "binary");
+  await click(page, "Edit");
+  await click(page.getByRole("dialog"), "Text");
+  await expectText(page, "Edit it as hex");
+  await fill(page, "Value", "c3 28 f");
+  await click(page, "Save");
+  await expectText(page, "Invalid hex");
+  await fill(page, "Value", "c3 28 fe");
+  await submit(page, "Save");
+  await assertStored(key, [0xc3, 0x28, 0xfe]);
+});
+
+test("a page of another origin cannot write through the console", async (t) => {
+  const page = await open(t, member);
+  await page.goto(`${member.url.replace("127.0.0.1", "localhost")}/version`);
+  const body = JSON.stringify({ success: [{ request_put: { key: base64("cross-site") } }] });
+  const send = (path, options) =>
+    page.evaluate(
+      ([url, init]) =>
+        fetch(url, init).then(
+          ({ type }) => type,
+          () => "blocked",
+        ),
+      [member.url + path, { method: "POST", body, ...options }],
+    );
+  await send("/console/v3/kv/txn", { mode: "no-cors" });
+  assert.equal(await send("/console/v3/kv/txn", { headers: { "X-MetaStore-Console": "1" } }), "blocked");
+  assert.equal(await member.get("cross-site"), undefined);
+  assert.equal(await send("/v3/kv/txn"), "cors");
+});

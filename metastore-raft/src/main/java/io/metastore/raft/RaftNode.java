@@ -186,7 +186,13 @@ public final class RaftNode implements AutoCloseable {
         commitBroadcaster = new CommitIndexBroadcaster(rounds, threads.timer());
         progress.tell(commitBroadcaster::taken);
         snapshotFiles = new SnapshotFiles(
-                Directories.snapshot(config.dir()), config.fsync(), machine, threads.snapshot(), fatal, observer);
+                Directories.snapshot(config.dir()),
+                config.fsync(),
+                machine,
+                threads.snapshot(),
+                threads.names().factory("raft-download"),
+                fatal,
+                observer);
         logTruncator = new LogTruncator(node, segments, config.segmentBytes() / 2, this::isReplicated);
         snapshotLimiter = new SnapshotRateLimiter(config.snapshotBytesPerSecond(), System::nanoTime);
         snapshotTaker = new SnapshotTaker(node, machine, nodeStatus, fatal);

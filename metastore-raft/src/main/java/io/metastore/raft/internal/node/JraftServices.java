@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /** Replaces jraft's log storage, vote storage and snapshot copier with ours. */
 public final class JraftServices extends DefaultJRaftServiceFactory {
 
+    private static final int MAX_CHUNKS_IN_FLIGHT = 12;
+
     private final LogStorage log;
     private final RaftMetaStorage vote;
     private final SnapshotFiles snapshots;
@@ -57,7 +59,10 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
 
             @Override
             public SnapshotCopier startToCopyFrom(String uri, SnapshotCopierOptions copy) {
-                var remote = new RemoteSnapshot(uri, copy.getRaftClientService(), raft.getMaxByteCountPerRpc());
+                // The chunks use the memory that is set aside for entries in flight.
+                int chunks = Math.min(MAX_CHUNKS_IN_FLIGHT, raft.getMaxReplicatorInflightMsgs());
+                var remote = new RemoteSnapshot(
+                        uri, copy.getRaftClientService(), raft.getMaxByteCountPerRpc(), chunks, System::nanoTime);
                 return snapshots.fetch(remote, this);
             }
         };

@@ -1,10 +1,12 @@
 package io.metastore.raft.internal.rpc;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import io.metastore.raft.internal.workaround.JraftInternals;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,7 +41,13 @@ public final class PeerMethods {
          * @throws InvalidProtocolBufferException also where the checksum of a sealed response is wrong
          */
         Message parseResponse(byte[] body) throws InvalidProtocolBufferException {
-            return response.getParserForType().parsePartialFrom(body, 0, sealed ? unsealed(body) : body.length);
+            if (!sealed) {
+                return response.getParserForType().parsePartialFrom(body);
+            }
+            CodedInputStream input =
+                    UnsafeByteOperations.unsafeWrap(body, 0, unsealed(body)).newCodedInput();
+            input.enableAliasing(true); // saves a copy of the chunk
+            return response.getParserForType().parsePartialFrom(input);
         }
 
         /** Serializes a response. */

@@ -11,23 +11,32 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
 import io.metastore.raft.internal.storage.Directories;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that the leader holds open for this follower. One thread reads; any thread may cancel.
+ * A snapshot that the leader holds open for this follower. Threads may copy different files at once, and any
+ * thread may cancel.
  *
  * <p>Lost chunk requests are retried. Rejected ones are not: the leader has permanently closed the snapshot, because it
  * is sending a new one or has stepped down.
@@ -36,6 +45,11 @@ public final class RemoteSnapshot {
 
     /** Size limit of the manifest and metadata files, which use about 50 bytes per file. */
     private static final int MAX_LIST_BYTES = 16 << 20;
+
+    /** The JDK keeps a direct buffer of the size of a thread's largest write. */
+    private static final int WRITE_BYTES = 128 << 10;
+    /** Bounds the dirty pages of a file, and so the burst of I/O that its fsync causes. */
+    private static final long BYTES_PER_FSYNC = 8 << 20;
 
     private static final int RESPONSE_TIMEOUT_MILLIS = 10_000;
     private static final long PAUSE_MILLIS = 100;
@@ -62,6 +76,10 @@ public final class RemoteSnapshot {
         }
     }
 
+    private interface Sink {
+        void write(long offset, ByteString chunk) throws IOException;
+    }
+
     private record Answer(Status status, @Nullable GetFileResponse part) {}
 
     private static final Answer CANCELLED =
@@ -71,22 +89,44 @@ public final class RemoteSnapshot {
     private final Endpoint leader;
     private final long reader;
     private final int partBytes;
-    /** Holds the response to the pending request, and {@link #CANCELLED}. */
-    private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+    private final int maxRequests;
+    private final ChunkWindow window;
+    private final LongSupplier nanoTime;
+    /** One queue per pending request, which receives its response and {@link #aborted}. */
+    private final Set<BlockingQueue<Answer>> pending = ConcurrentHashMap.newKeySet();
 
-    /** @param uri the leader's snapshot URI: remote://leader/reader */
-    public RemoteSnapshot(String uri, RaftClientService members, int partBytes) {
+    private final AtomicReference<@Nullable Answer> aborted = new AtomicReference<>();
+
+    /**
+     * @param uri the leader's snapshot URI: remote://leader/reader
+     * @param maxRequests the most chunks in flight
+     */
+    public RemoteSnapshot(
+            String uri, RaftClientService members, int partBytes, int maxRequests, LongSupplier nanoTime) {
         int slash = uri.lastIndexOf('/');
         leader = PeerId.parsePeer(uri.substring(Snapshot.REMOTE_SNAPSHOT_URI_SCHEME.length(), slash))
                 .getEndpoint();
         reader = Long.parseLong(uri.substring(slash + 1));
+        this.nanoTime = nanoTime;
         this.members = members;
         this.partBytes = partBytes;
+        this.maxRequests = maxRequests;
+        this.window = new ChunkWindow(maxRequests);
+    }
+
+    int maxRequests() {
+        return maxRequests;
     }
 
     /** Cancels current and future reads. */
     void cancel() {
-        answers.add(CANCELLED);
+        abort(CANCELLED);
+    }
+
+    private void abort(Answer reason) {
+        if (aborted.compareAndSet(null, reason)) {
+            pending.forEach(answers -> answers.add(reason));
+        }
     }
 
     SnapshotMeta meta(SnapshotManifest manifest) throws UnavailableException, InterruptedException {
@@ -111,7 +151,7 @@ public final class RemoteSnapshot {
 
     private byte[] read(String name) throws IOException, UnavailableException, InterruptedException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        read(name, 0, MAX_LIST_BYTES, bytes);
+        read(name, 0, MAX_LIST_BYTES, (offset, chunk) -> chunk.writeTo(bytes));
         return bytes.toByteArray();
     }
 
@@ -135,28 +175,46 @@ public final class RemoteSnapshot {
     private boolean complete(String name, SnapshotManifest.Content expected, Path target)
             throws IOException, UnavailableException, InterruptedException {
         CRC32C crc = new CRC32C();
-        try (OutputStream file = Files.newOutputStream(target, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+        try (FileChannel file = FileChannel.open(target, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             long length = Files.copy(target, new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
             if (length < expected.length()) {
-                length = read(name, length, expected.length(), new CheckedOutputStream(file, crc));
+                length = read(name, length, expected.length(), appendingTo(file, crc));
             }
             return expected.equals(new SnapshotManifest.Content(length, (int) crc.getValue()));
         }
     }
 
+    private static Sink appendingTo(FileChannel file, CRC32C crc) {
+        byte[] bytes = new byte[WRITE_BYTES];
+        return (offset, chunk) -> {
+            InputStream source = chunk.newInput();
+            for (int length = source.read(bytes); length > 0; length = source.read(bytes)) {
+                crc.update(bytes, 0, length);
+                ByteBuffer buffer = ByteBuffer.wrap(bytes, 0, length);
+                while (buffer.hasRemaining()) {
+                    file.write(buffer);
+                }
+            }
+            if (offset % BYTES_PER_FSYNC + chunk.size() >= BYTES_PER_FSYNC) {
+                file.force(false);
+            }
+        };
+    }
+
     /** Returns the file length. */
-    private long read(String name, long from, long maxBytes, OutputStream target)
+    private long read(String name, long from, long maxBytes, Sink target)
             throws IOException, UnavailableException, InterruptedException {
         long offset = from;
         GetFileResponse part;
         do {
             part = part(name, offset);
-            offset += part.getData().size();
-            if (offset > maxBytes || (part.getData().isEmpty() && !part.getEof())) {
+            long end = offset + part.getData().size();
+            if (end > maxBytes || (part.getData().isEmpty() && !part.getEof())) {
                 throw new DamagedException(
                         String.format(Locale.ROOT, "%s does not end within %d bytes", name, maxBytes));
             }
-            part.getData().writeTo(target);
+            target.write(offset, part.getData());
+            offset = end;
         } while (!part.getEof());
         return offset;
     }
@@ -169,22 +227,39 @@ public final class RemoteSnapshot {
                 .setCount(partBytes)
                 .setReadPartly(true)
                 .build();
-        long firstAsked = System.nanoTime();
-        while (true) {
-            ask(request);
+        BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+        window.acquire();
+        long start = nanoTime.getAsLong();
+        boolean full = false;
+        try {
+            pending.add(answers);
+            GetFileResponse part = askWithRetries(request, answers);
+            full = part.getData().size() >= partBytes;
+            return part;
+        } finally {
+            pending.remove(answers);
+            window.release(nanoTime.getAsLong() - start, full);
+        }
+    }
+
+    private GetFileResponse askWithRetries(GetFileRequest request, BlockingQueue<Answer> answers)
+            throws UnavailableException, InterruptedException {
+        long firstAsked = nanoTime.getAsLong();
+        Answer end = aborted.get();
+        while (end == null) {
+            ask(request, answers);
             Answer answer = answers.take();
             if (answer.part != null) {
                 return answer.part;
             }
-            boolean again = isLost(answer.status) && System.nanoTime() - firstAsked < RETRY_TIMEOUT_NANOS;
-            Answer end = again ? answers.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS) : answer;
-            if (end != null) {
-                throw new UnavailableException("%s: %s".formatted(name, end.status));
-            }
+            boolean again = isLost(answer.status) && nanoTime.getAsLong() - firstAsked < RETRY_TIMEOUT_NANOS;
+            end = again ? answers.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS) : answer;
         }
+        abort(end);
+        throw new UnavailableException("%s: %s".formatted(request.getFilename(), end.status));
     }
 
-    private void ask(GetFileRequest request) {
+    private void ask(GetFileRequest request, BlockingQueue<Answer> answers) {
         var unused = members.getFile(
                 leader, request, RESPONSE_TIMEOUT_MILLIS, new RpcResponseClosureAdapter<GetFileResponse>() {
                     @Override

@@ -13,9 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +32,19 @@ public final class SnapshotFetch extends SnapshotCopier {
     private final RemoteSnapshot remote;
     private final SnapshotStorage storage;
     private final SnapshotDownloads downloads;
+    private final ThreadFactory threads;
+    private final Consumer<SnapshotManifest> onVerified;
     private final FutureTask<Boolean> work = new FutureTask<>(this::fetch, true);
     private volatile @Nullable SnapshotReader reader;
 
-    SnapshotFetch(RemoteSnapshot remote, SnapshotStorage storage, SnapshotDownloads downloads) {
+    SnapshotFetch(
+            RemoteSnapshot remote,
+            SnapshotStorage storage,
+            SnapshotDownloads downloads,
+            ThreadFactory threads,
+            Consumer<SnapshotManifest> onVerified) {
+        this.threads = threads;
+        this.onVerified = onVerified;
         this.downloads = downloads;
         this.remote = remote;
         this.storage = storage;
@@ -95,11 +105,7 @@ public final class SnapshotFetch extends SnapshotCopier {
         var meta = remote.meta(manifest);
         Map<String, Path> files = downloads.prepare(manifest);
         log.info("receiving snapshot index={} bytes={}", manifest.index(), manifest.bytes());
-        long reused = 0;
-        for (var file : files.entrySet()) {
-            var expected = Objects.requireNonNull(manifest.files().get(file.getKey()));
-            reused += remote.copy(file.getKey(), expected, file.getValue());
-        }
+        long reused = new ParallelDownload(remote, manifest, files).run(threads);
         log.info("snapshot received index={} reusedBytes={}", manifest.index(), reused);
         SnapshotWriter writer = storage.create();
         if (writer == null) {
@@ -120,6 +126,7 @@ public final class SnapshotFetch extends SnapshotCopier {
             Directories.forceAll(snapshot);
             writer.reset();
         }
+        onVerified.accept(manifest);
         downloads.discard();
     }
 }

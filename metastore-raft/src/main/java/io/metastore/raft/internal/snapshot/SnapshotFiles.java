@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,6 +51,7 @@ public final class SnapshotFiles {
     private final boolean fsync;
     private final ReplicatedStateMachine machine;
     private final Executor executor;
+    private final ThreadFactory downloadThreads;
     private final FatalErrors fatal;
     private final RaftObserver observer;
 
@@ -57,6 +59,9 @@ public final class SnapshotFiles {
     private volatile @Nullable SnapshotMeta newestMeta;
 
     private volatile long newestBytes;
+
+    /** The snapshot that was just downloaded. Its checksums were verified while its files were written. */
+    private volatile @Nullable SnapshotManifest downloaded;
 
     private final SnapshotDownloads downloads;
     private final Object renewing = new Object();
@@ -66,12 +71,14 @@ public final class SnapshotFiles {
             boolean fsync,
             ReplicatedStateMachine machine,
             Executor executor,
+            ThreadFactory downloadThreads,
             FatalErrors fatal,
             RaftObserver observer) {
         this.root = root;
         this.fsync = fsync;
         this.machine = machine;
         this.executor = executor;
+        this.downloadThreads = downloadThreads;
         this.fatal = fatal;
         this.observer = observer;
         this.downloads = new SnapshotDownloads(root, machine::isImmutable);
@@ -89,7 +96,7 @@ public final class SnapshotFiles {
 
     /** Prepares the download of the leader's snapshot into {@code storage}. */
     public SnapshotFetch fetch(RemoteSnapshot remote, SnapshotStorage storage) {
-        return new SnapshotFetch(remote, storage, downloads);
+        return new SnapshotFetch(remote, storage, downloads, downloadThreads, manifest -> downloaded = manifest);
     }
 
     /** The newest finished snapshot below {@code root}. */
@@ -237,7 +244,8 @@ public final class SnapshotFiles {
             SnapshotManifest manifest = SnapshotManifest.read(snapshot);
             MetaChecksum.verify(snapshot, manifest);
             boolean newer = manifest.index() > machine.appliedIndex();
-            manifest.verify(snapshot, STATE, newer);
+            manifest.verify(snapshot, STATE, newer && !manifest.equals(downloaded));
+            downloaded = null;
             if (newer) {
                 machine.load(snapshot.resolve(STATE), manifest.index(), manifest.term());
                 log.info("snapshot loaded index={} term={}", manifest.index(), manifest.term());

@@ -124,7 +124,7 @@ class SnapshotResumeTest {
         Path target = new SnapshotDownloads(snapshots, TABLE::equals)
                 .prepare(manifest)
                 .get(name);
-        new RemoteSnapshot("remote://leader:1/1", leader, 4)
+        new RemoteSnapshot("remote://leader:1/1", leader, 4, 1, System::nanoTime)
                 .copy(name, manifest.files().get(name), target);
         return target;
     }

@@ -72,7 +72,7 @@ public enum Failpoint {
 
     // Snapshots that are sent
     CHUNK_TO_BE_SENT(SENDS_SNAPSHOT, entry("io.metastore.raft.internal.snapshot.SnapshotRateLimiter", "reserve")),
-    FIRST_FILE_FETCHED(GETS_SNAPSHOT, after("io.metastore.raft.internal.snapshot.SnapshotFetch", "takeOver", "copy")),
+    FIRST_FILE_FETCHED(GETS_SNAPSHOT, after("io.metastore.raft.internal.snapshot.ParallelDownload", "work", "copy")),
     ALL_FILES_FETCHED(
             GETS_SNAPSHOT, before("io.metastore.raft.internal.snapshot.SnapshotFetch", "takeOver", "forceAll")),
     SNAPSHOT_VERIFIED(GETS_SNAPSHOT, entry("io.metastore.storage.state.StateMachine", "loadFrom")),

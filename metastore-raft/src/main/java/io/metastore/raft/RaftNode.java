@@ -39,6 +39,7 @@ import io.metastore.raft.internal.workaround.JraftSignal;
 import io.metastore.raft.internal.workaround.LogTruncator;
 import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
 import io.metastore.raft.internal.workaround.PatchedNode;
+import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
 import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.SegmentedLog;
@@ -74,6 +75,9 @@ public final class RaftNode implements AutoCloseable {
     /** Election timeouts for which a leader tolerates a stalled log write. */
     private static final int DISK_STALL_TIMEOUTS = 4;
 
+    /** A snapshot is replaced before it is sent if this fraction of the snapshot interval has passed. */
+    private static final int OUTDATED_SNAPSHOT_DIVISOR = 16;
+
     private final RaftConfig config;
     private final ReplicatedStateMachine machine;
     private final RaftObserver observer;
@@ -92,6 +96,7 @@ public final class RaftNode implements AutoCloseable {
     private final ReadBarrier reads;
     private final SnapshotTaker snapshotTaker;
     private final SnapshotTrigger snapshots;
+    private final SnapshotRefresh snapshotRefresh;
     private final SnapshotFiles snapshotFiles;
     private final SnapshotRateLimiter snapshotLimiter;
     private final LogTruncator logTruncator;
@@ -204,6 +209,7 @@ public final class RaftNode implements AutoCloseable {
                 this::isFollowerRecovering,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
+        snapshotRefresh = new SnapshotRefresh(this::isSnapshotOutdated, snapshots::request, System::nanoTime);
         peerRequests = new PeerRequests(
                 node,
                 new FollowerReadIndexPolicy(node, progress)::decide,
@@ -232,7 +238,8 @@ public final class RaftNode implements AutoCloseable {
                 applyLoop,
                 progress,
                 meter,
-                snapshotBackoff);
+                snapshotBackoff,
+                snapshotRefresh);
         options.setAppendEntriesExecutors(threads.senders());
         boolean initialized;
         try {
@@ -334,6 +341,13 @@ public final class RaftNode implements AutoCloseable {
                 || (now.self() && progress.isAnyRecovering(snapshotFiles.newestIndex(), now.term(), this::isConnected));
     }
 
+    /** A recovering follower needs the current snapshot to resume its download, and the entries after it. */
+    private boolean isSnapshotOutdated() {
+        long index = snapshotFiles.newestIndex();
+        long maxBytes = config.snapshotEveryBytes() / OUTDATED_SNAPSHOT_DIVISOR;
+        return index > 0 && maxBytes > 0 && segments.bytesAfter(index) > maxBytes && !isFollowerRecovering();
+    }
+
     private boolean isConnected(long member) {
         return node.getRpcService().isConnected(PeerIds.of(member).getEndpoint());
     }
@@ -377,6 +391,9 @@ public final class RaftNode implements AutoCloseable {
      * most one voter.
      */
     public CompletableFuture<Void> changeMembers(RaftMembers members) {
+        if (leadership().self() && members.learners().stream().anyMatch(id -> !isConnected(id))) {
+            var unused = snapshotRefresh.refresh(); // while the new member starts
+        }
         return reconfiguration.change(members);
     }
 

@@ -38,6 +38,7 @@ public final class LocalGroup implements AutoCloseable {
     private final Map<Long, RaftNode> nodes = new TreeMap<>();
     public Duration electionTimeout = Duration.ofMillis(500);
     long snapshotEvery;
+    long snapshotEveryBytes;
     long acknowledged;
     long unknown;
 
@@ -55,7 +56,7 @@ public final class LocalGroup implements AutoCloseable {
                 .withSegmentBytes(256 << 10)
                 .withTimeouts(electionTimeout, Duration.ofMillis(50))
                 .withReadTimeout(Duration.ofSeconds(1))
-                .withSnapshotEvery(snapshotEvery, 0)
+                .withSnapshotEvery(snapshotEvery, snapshotEveryBytes)
                 .withSnapshotBytesPerSecond(RaftConfig.MIN_SNAPSHOT_RATE);
     }
 

@@ -36,7 +36,8 @@ class RaftConfigTest {
                 },
                 new PeerProgress(),
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
-                new InstallSnapshotBackoff(new ScheduledThreadPoolExecutor(1), () -> {}));
+                new InstallSnapshotBackoff(new ScheduledThreadPoolExecutor(1), () -> {}),
+                null);
     }
 
     @Test

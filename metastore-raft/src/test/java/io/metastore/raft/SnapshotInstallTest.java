@@ -198,6 +198,33 @@ class SnapshotInstallTest {
     }
 
     @Test
+    void anOutdatedSnapshotIsReplacedBeforeItIsSent() throws Exception {
+        group.snapshotEveryBytes = 16 << 10;
+        for (long id = 1; id < LATE; id++) {
+            group.stop(id);
+            group.start(id);
+        }
+        group.addMany(100);
+        group.awaitAgreement();
+        long applied = group.machine(1).appliedIndex();
+        CompletableFuture<Call> install = new CompletableFuture<>();
+        tap = call -> {
+            if (isInstall(call)) {
+                install.complete(call);
+            }
+            call.passOn();
+        };
+
+        group.start(LATE);
+
+        awaitSnapshotAtLateMember();
+        assertThat(InstallSnapshotRequest.parseFrom(install.join().body())
+                        .getMeta()
+                        .getLastIncludedIndex())
+                .isGreaterThanOrEqualTo(applied);
+    }
+
+    @Test
     void asksAgainForPartsThatGetLost() throws Exception {
         Set<GetFileRequest> lost = ConcurrentHashMap.newKeySet();
         tap = call -> {

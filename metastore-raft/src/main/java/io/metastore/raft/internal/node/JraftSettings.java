@@ -12,6 +12,7 @@ import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,10 +37,11 @@ public final class JraftSettings {
             StateMachine machine,
             PeerProgress progress,
             PeerCallMeter meter,
-            InstallSnapshotBackoff snapshots) {
+            InstallSnapshotBackoff snapshots,
+            SnapshotRefresh refresh) {
         int electionMillis = Math.toIntExact(config.electionTimeout().toMillis());
         MemberNodeOptions options =
-                new MemberNodeOptions(config.memberId(), config.transport(), progress, meter, snapshots);
+                new MemberNodeOptions(config.memberId(), config.transport(), progress, meter, snapshots, refresh);
         options.setServiceFactory(services);
         options.setFsm(machine);
         options.setInitialConf(PeerIds.configuration(RaftMembers.ofVoters(config.voters())));

@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
+import io.metastore.raft.internal.workaround.SnapshotRefresh;
 
 /** Node options that carry the member's transport, because jraft has one RPC factory per JVM. */
 public final class MemberNodeOptions extends NodeOptions {
@@ -13,13 +14,16 @@ public final class MemberNodeOptions extends NodeOptions {
     private final PeerProgress progress;
     private final PeerCallMeter meter;
     private final InstallSnapshotBackoff snapshots;
+    private final SnapshotRefresh refresh;
 
     public MemberNodeOptions(
             long self,
             PeerTransport transport,
             PeerProgress progress,
             PeerCallMeter meter,
-            InstallSnapshotBackoff snapshots) {
+            InstallSnapshotBackoff snapshots,
+            SnapshotRefresh refresh) {
+        this.refresh = refresh;
         this.snapshots = snapshots;
         this.self = self;
         this.transport = transport;
@@ -56,6 +60,10 @@ public final class MemberNodeOptions extends NodeOptions {
 
     InstallSnapshotBackoff snapshots() {
         return snapshots;
+    }
+
+    SnapshotRefresh refresh() {
+        return refresh;
     }
 
     PeerTransport transport() {

@@ -11,6 +11,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -21,6 +22,7 @@ import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftInternals;
 import io.metastore.raft.internal.workaround.ReadIndexHeartbeats;
+import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -37,6 +39,7 @@ public final class TransportRpcClient implements RpcClient {
     private @Nullable PeerProgress progress;
     private @Nullable PeerCallMeter meter;
     private @Nullable InstallSnapshotBackoff snapshots;
+    private @Nullable SnapshotRefresh refresh;
     private boolean answersOnOwnThreads;
     private long heartbeatTimeoutMillis;
 
@@ -48,6 +51,7 @@ public final class TransportRpcClient implements RpcClient {
         meter = member.meter();
         heartbeatTimeoutMillis = member.heartbeatTimeoutMillis();
         snapshots = member.snapshots();
+        refresh = member.refresh();
         answersOnOwnThreads = member.transport().hasOwnThreads();
         return true;
     }
@@ -132,8 +136,19 @@ public final class TransportRpcClient implements RpcClient {
                 heard = ReadIndexHeartbeats.guard(callback);
                 timeoutMillis = heartbeatTimeoutMillis;
             }
-        } else if (request instanceof InstallSnapshotRequest) {
+        } else if (request instanceof InstallSnapshotRequest install) {
+            CompletableFuture<Void> refreshed =
+                    Objects.requireNonNull(refresh, "not initialized").refresh();
             seen.snapshotSending(member);
+            if (!refreshed.isDone()) {
+                var unused = refreshed.thenRunAsync(
+                        () -> {
+                            callback.complete(rejectionOf(install), null);
+                            seen.snapshotSent(member);
+                        },
+                        callback.executor());
+                return;
+            }
         }
         InvokeCallback ended = Objects.requireNonNull(meter, "not initialized").calling(member, request, heard);
         Executor executor = callback.executor();
@@ -150,6 +165,14 @@ public final class TransportRpcClient implements RpcClient {
         } else {
             client().call(member, method.name(), body, timeoutMillis, reply);
         }
+    }
+
+    /** Makes jraft close the snapshot and send the latest one. */
+    private static InstallSnapshotResponse rejectionOf(InstallSnapshotRequest install) {
+        return InstallSnapshotResponse.newBuilder()
+                .setTerm(install.getTerm())
+                .setSuccess(false)
+                .build();
     }
 
     /** Records the follower's match index after jraft has processed the response. */

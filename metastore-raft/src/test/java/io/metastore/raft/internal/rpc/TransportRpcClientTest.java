@@ -17,6 +17,7 @@ import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftGlobals;
+import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.net.ConnectException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -141,7 +142,8 @@ class TransportRpcClientTest {
                 new Wire(ownThreads),
                 progress,
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
-                new InstallSnapshotBackoff(timer, () -> {})));
+                new InstallSnapshotBackoff(timer, () -> {}),
+                new SnapshotRefresh(() -> false, null, System::nanoTime)));
         InvokeCallback callback = new InvokeCallback() {
             @Override
             public void complete(Object result, Throwable failure) {

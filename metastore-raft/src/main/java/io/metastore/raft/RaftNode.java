@@ -22,6 +22,7 @@ import io.metastore.raft.internal.runtime.NodeStatus;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.runtime.RaftThreads;
+import io.metastore.raft.internal.snapshot.ReplayPrefetcher;
 import io.metastore.raft.internal.snapshot.SnapshotCheck;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
 import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
@@ -221,7 +222,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     private void init() throws RaftStartException {
-        ApplyLoop applyLoop = new ApplyLoop(machine, snapshotFiles, segments, config.memberId(), fatal, new Applied());
+        var prefetcher = new ReplayPrefetcher(
+                segments, machine::prefetch, threads.names().factory("raft-prefetch"), System::nanoTime);
+        ApplyLoop applyLoop =
+                new ApplyLoop(machine, snapshotFiles, segments, prefetcher, config.memberId(), fatal, new Applied());
         PeerCallMeter meter =
                 new PeerCallMeter(observer, config.heartbeatInterval().toNanos(), System::nanoTime);
         VoteStorage vote = new VoteStorage(Directories.meta(config.dir()), config.fsync(), fatal);

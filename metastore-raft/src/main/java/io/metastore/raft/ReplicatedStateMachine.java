@@ -1,12 +1,14 @@
 package io.metastore.raft;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state machine that applies the log. All methods except {@link #appliedIndex}, {@link #appliedTerm} and {@link
- * #prepareSave} run on the apply thread. An exception from any method is fatal for the member.
+ * The state machine that applies the log. All methods except {@link #appliedIndex}, {@link #appliedTerm}, {@link
+ * #prefetch} and {@link #prepareSave} run on the apply thread. An exception from any but {@code prefetch} is fatal for
+ * the member.
  */
 public interface ReplicatedStateMachine {
 
@@ -21,6 +23,12 @@ public interface ReplicatedStateMachine {
 
     /** Applies entries in log order and completes their proposals. A batch is bounded in count and bytes. */
     void apply(List<CommittedEntry> batch);
+
+    /**
+     * Warms caches for an entry that may be applied soon, or never. Must not change the state. Runs on several threads,
+     * concurrently with all other methods and with shutdown.
+     */
+    default void prefetch(ByteBuffer data) {}
 
     /**
      * Advances the applied index past an entry without payload. May be deferred until the next {@link #apply} or {@link

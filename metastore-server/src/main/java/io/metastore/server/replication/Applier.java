@@ -8,9 +8,11 @@ import io.metastore.raft.SnapshotWork;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandCodec;
+import io.metastore.storage.state.CommandPrefetch;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.Quota;
 import io.metastore.storage.state.StateMachine;
@@ -233,6 +235,13 @@ public final class Applier implements ReplicatedStateMachine {
     @Override
     public void prepareSave() {
         state.prepareSave();
+    }
+
+    @Override
+    public void prefetch(ByteBuffer data) {
+        for (Command command : CommandCodec.decode(data).commands()) {
+            CommandPrefetch.forEachKey(command, key -> state.store().prefetch(Key.of(key)));
+        }
     }
 
     @Override

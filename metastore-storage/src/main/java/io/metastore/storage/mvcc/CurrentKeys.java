@@ -4,6 +4,7 @@ import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,6 +110,24 @@ final class CurrentKeys {
         return HeadRecord.isNumbersOnly(stored, 0)
                 ? HeadRecord.decodeNumbers(key, stored, 0, stored.length, history)
                 : HeadRecord.decodeWhole(key, stored, 0, stored.length);
+    }
+
+    /** Caches the record that {@link #newestForWriter} will need, without a large value. */
+    void prefetch(Key key) {
+        if (cache.numbers(key) != null) {
+            return;
+        }
+        int stamp = cache.stamp(key);
+        byte[] stored = engine.get(Bucket.KV, key.bytes());
+        if (stored == null) {
+            return;
+        }
+        if (stored.length > CacheShard.MAX_WRITTEN_BYTES) {
+            byte[] numbers = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+            Head head = HeadRecord.decodeWhole(key, stored, 0, stored.length);
+            stored = Arrays.copyOf(numbers, HeadRecord.encodeNumbers(head, numbers));
+        }
+        cache.offer(key, stored, stamp);
     }
 
     /** Apply thread, when the engine holds the new version. */

@@ -88,6 +88,11 @@ public final class MvccStore implements AutoCloseable {
         return operations;
     }
 
+    /** Loads a key's metadata into the cache, so that a write to it does not wait for the disk. Any thread. */
+    public void prefetch(Key key) {
+        keys.prefetch(key);
+    }
+
     /** Live keys as of the current revision. */
     public long liveKeys() {
         return count(KeyRange.ALL, currentRevision);

@@ -15,6 +15,7 @@ import io.metastore.raft.RaftException;
 import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.snapshot.ReplayPrefetcher;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
 import io.metastore.raft.log.SegmentedLog;
 import java.nio.ByteBuffer;
@@ -61,6 +62,7 @@ public final class ApplyLoop extends StateMachineAdapter {
     private final ReplicatedStateMachine machine;
     private final SnapshotFiles snapshots;
     private final SegmentedLog log;
+    private final ReplayPrefetcher prefetcher;
     private final long self;
     private final FatalErrors fatal;
     private final Listener listener;
@@ -75,12 +77,14 @@ public final class ApplyLoop extends StateMachineAdapter {
             ReplicatedStateMachine machine,
             SnapshotFiles snapshots,
             SegmentedLog log,
+            ReplayPrefetcher prefetcher,
             long self,
             FatalErrors fatal,
             Listener listener) {
         this.machine = machine;
         this.snapshots = snapshots;
         this.log = log;
+        this.prefetcher = prefetcher;
         this.self = self;
         this.fatal = fatal;
         this.listener = listener;
@@ -117,6 +121,7 @@ public final class ApplyLoop extends StateMachineAdapter {
                     log.awaitDurable(applied, lastTerm);
                 }
                 if (!batch.isEmpty()) {
+                    prefetcher.applying(applied);
                     machine.apply(batch);
                 }
                 if (emptyIndex == applied && emptyIndex != 0) {
@@ -175,8 +180,12 @@ public final class ApplyLoop extends StateMachineAdapter {
 
     @Override
     public boolean onSnapshotLoad(SnapshotReader reader) {
+        long before = machine.appliedIndex();
         boolean loaded = snapshots.load(reader);
         if (loaded) {
+            if (machine.appliedIndex() > before) {
+                prefetcher.snapshotInstalled();
+            }
             // Also reported when start-up keeps the existing state, whose entries are not replayed.
             applied = Math.max(applied, machine.appliedIndex());
             listener.applied(applied, 0, 0);
@@ -224,7 +233,9 @@ public final class ApplyLoop extends StateMachineAdapter {
     }
 
     @Override
-    public void onShutdown() {}
+    public void onShutdown() {
+        prefetcher.close();
+    }
 
     private Leadership following(long leaderMemberId) {
         return new Leadership(term, leaderMemberId, false, false);

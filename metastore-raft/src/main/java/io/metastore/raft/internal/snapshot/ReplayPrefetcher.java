@@ -1,0 +1,105 @@
+package io.metastore.raft.internal.snapshot;
+
+import io.metastore.raft.log.LogRecord;
+import io.metastore.raft.log.SegmentedLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets the state machine warm its caches for upcoming entries while a follower replays the log after a snapshot install.
+ * With empty caches the apply thread would wait for one disk read per key, and could be slower than the leader's.
+ * Confined to the apply thread.
+ */
+public final class ReplayPrefetcher implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplayPrefetcher.class);
+
+    private static final int THREADS = 4;
+    /** The apply thread would reach closer entries first. */
+    static final int MIN_DISTANCE = 16;
+
+    static final int MAX_DISTANCE = 256;
+    /** Bounds memory. Larger entries mostly have few keys for their size. */
+    static final int MAX_ENTRY_BYTES = 256 << 10;
+    /** The replay is over after this long without a backlog. */
+    private static final long CAUGHT_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final SegmentedLog log;
+    private final Consumer<ByteBuffer> prefetch;
+    private final LongSupplier nanoTime;
+    private final ThreadPoolExecutor pool;
+
+    private boolean replaying;
+    private long backlogNanos;
+    private long next;
+    private volatile long applied;
+
+    public ReplayPrefetcher(
+            SegmentedLog log, Consumer<ByteBuffer> prefetch, ThreadFactory threads, LongSupplier nanoTime) {
+        this.log = log;
+        this.prefetch = prefetch;
+        this.nanoTime = nanoTime;
+        pool = new ThreadPoolExecutor(
+                THREADS,
+                THREADS,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_DISTANCE),
+                threads,
+                new ThreadPoolExecutor.DiscardOldestPolicy());
+        pool.allowCoreThreadTimeOut(true);
+    }
+
+    public void snapshotInstalled() {
+        replaying = true;
+        backlogNanos = nanoTime.getAsLong();
+    }
+
+    /** Called before the entries up to {@code index} are applied. */
+    public void applying(long index) {
+        if (!replaying) {
+            return;
+        }
+        applied = index;
+        long last = Math.min(log.lastIndex(), index + MAX_DISTANCE);
+        if (last < index + MIN_DISTANCE) {
+            replaying = nanoTime.getAsLong() - backlogNanos < CAUGHT_UP_NANOS;
+            return;
+        }
+        backlogNanos = nanoTime.getAsLong();
+        for (next = Math.max(next, index + MIN_DISTANCE); next <= last; next++) {
+            long entry = next;
+            pool.execute(() -> prefetch(entry));
+        }
+    }
+
+    private void prefetch(long index) {
+        try {
+            long following = log.bytesAfter(index); // first, so that an append cannot hide a large entry
+            if (index <= applied || log.bytesAfter(index - 1) - following > MAX_ENTRY_BYTES) {
+                return;
+            }
+            LogRecord entry = log.read(index);
+            if (entry != null && entry.kind() == LogRecord.DATA && entry.data().hasRemaining()) {
+                prefetch.accept(entry.data());
+            }
+        } catch (IOException | RuntimeException e) {
+            // The entry may never commit. If it does, the apply thread reports a lasting failure.
+            LOG.debug("cannot prefetch for entry {}", index, e);
+        }
+    }
+
+    /** Does not interrupt the threads, which would close the files that they read. */
+    @Override
+    public void close() {
+        pool.getQueue().clear();
+        pool.shutdown();
+    }
+}

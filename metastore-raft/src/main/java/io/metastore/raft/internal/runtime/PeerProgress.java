@@ -33,7 +33,7 @@ public final class PeerProgress {
     /** Pending InstallSnapshot requests: a new one can start before the previous one is abandoned. */
     private final Map<Long, Integer> snapshots = new ConcurrentHashMap<>();
 
-    /** Members that were sent a snapshot. */
+    /** Members that were sent a snapshot and have not caught up since. */
     private final Set<Long> recovering = ConcurrentHashMap.newKeySet();
 
     private volatile Listener listener = (index, known) -> {};
@@ -68,7 +68,12 @@ public final class PeerProgress {
     /** Call after jraft has processed the response, because jraft caps the commit index it sends at the match index. */
     public void taken(long member, long term, long index) {
         taken.merge(member, new Seen(term, index), PeerProgress::later);
-        listener.taken(index, toldCommitted.getOrDefault(member, 0L));
+        long known = toldCommitted.getOrDefault(member, 0L);
+        // A lagging follower is sent only committed entries.
+        if (index > known && !recovering.isEmpty() && !snapshots.containsKey(member)) {
+            recovering.remove(member);
+        }
+        listener.taken(index, known);
     }
 
     /** Responses can arrive out of order. */

@@ -52,6 +52,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
      */
     void compact();
 
+    /** Estimates the bytes that {@link #compact} writes if no record is dead, apart from work that it skips on a full disk. */
+    default long compactionBytes() {
+        return bytesUsed();
+    }
+
     /**
      * Sets a listener that is called once, on any thread, when a later read hits corruption or a
      * disk error. The reader also gets the exception. Write failures are only thrown.

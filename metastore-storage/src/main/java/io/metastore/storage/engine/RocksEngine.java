@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
@@ -226,9 +227,22 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public long bytesUsed() {
+        return sizeOf(file -> true);
+    }
+
+    @Override
+    public long compactionBytes() {
+        // Every compaction moves the live values out of the oldest quarter of the blob files.
+        Predicate<Path> blob = file -> file.toString().endsWith(".blob");
+        return sizeOf(blob.negate()) + sizeOf(blob) / 4;
+    }
+
+    private long sizeOf(Predicate<Path> counted) {
         guard.enter();
         try (var files = Files.list(directory)) {
-            return files.mapToLong(file -> file.toFile().length()).sum();
+            return files.filter(counted)
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
         } catch (IOException failure) {
             throw new EngineException("cannot list " + directory, failure);
         } finally {

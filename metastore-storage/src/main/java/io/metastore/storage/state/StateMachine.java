@@ -30,6 +30,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The replicated state machine. Each batch of commands becomes one engine write and is then
@@ -40,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * the member. Any thread may read.
  */
 public final class StateMachine implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(StateMachine.class);
     private static final long REWRITE_MARGIN_BYTES = 256L << 20;
 
     private static final int LARGE_BATCH_BYTES = 1 << 20;
@@ -241,14 +244,22 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Reclaims the space freed by compaction. Slow and blocking.
+     * Reclaims the space freed by compaction. Slow and blocking. If the disk has no space for a copy of the live data, it
+     * only frees the quota.
      */
     public void defragment() {
         long start = System.nanoTime();
         defragmentations.incrementAndGet();
         try {
             store.defragment();
-            engine.compact();
+            // The margin is smaller than in compactFiles, because this is how an operator recovers from a full disk.
+            long needed = Math.min(2 * dbSizeInUse(), engine.compactionBytes()) * 5 / 4;
+            long free = freeBytes();
+            if (free < needed) {
+                LOG.warn("not enough disk space to rewrite the state neededBytes={} freeBytes={}", needed, free);
+            } else {
+                engine.compact();
+            }
         } finally {
             defragmentations.decrementAndGet();
         }
@@ -259,11 +270,15 @@ public final class StateMachine implements AutoCloseable {
     public void compactFiles() {
         // The Raft snapshot keeps the old files, and a compaction that fills the disk stops the member.
         long needed = 2 * dbSizeInUse() + REWRITE_MARGIN_BYTES;
-        Path directory = engine.directory();
-        if (directory != null && directory.toFile().getUsableSpace() < needed) {
+        if (freeBytes() < needed) {
             throw new IllegalStateException("rewriting the state needs " + needed + " bytes of free disk space");
         }
         engine.compact();
+    }
+
+    private long freeBytes() {
+        Path directory = engine.directory();
+        return directory == null ? Long.MAX_VALUE : directory.toFile().getUsableSpace();
     }
 
     /** The total size of the engine's files; empty for the in-memory engine. */

@@ -3,8 +3,10 @@ package io.metastore.storage.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -25,6 +27,20 @@ class CompactFilesTest {
 
             engineDirectory = directory;
             state.compactFiles();
+            assertThat(rewrites).isOne();
+        }
+    }
+
+    @Test
+    void defragmentationSkipsTheRewriteOnAFullDisk(@TempDir Path directory) {
+        try (KvEngine engine = observed(RocksEngine.open(directory, EngineConfig.DEFAULT));
+                StateMachine state = StateMachine.open(engine, MvccConfig.forHeap(64 << 20))) {
+            engineDirectory = directory.resolve("missing");
+            state.defragment();
+            assertThat(rewrites).isZero();
+
+            engineDirectory = directory;
+            state.defragment();
             assertThat(rewrites).isOne();
         }
     }

@@ -8,7 +8,7 @@ const [member, second, third] = cluster;
 before(() =>
   Promise.all([
     member.start(["--enable-console", "--traffic-sampling=1"], cluster),
-    second.start([], cluster),
+    second.start(["--backup-dir=backup"], cluster),
     third.start([], cluster),
   ]),
 );
@@ -20,6 +20,7 @@ test("the overview shows members, lag, size, request rates and alarms", async (t
   const page = await open(t, member);
   await expectText(region(page, "Leader"), /^meta-\d$/);
   await expectText(region(page, "Database size"), "GiB quota");
+  await expectText(region(page, "Backup age"), "by meta-2");
   for (const { name } of cluster) await expectText(page.getByRole("row", { name }), /^0$/);
   await eventually(async () => {
     await member.put("/load", "v");

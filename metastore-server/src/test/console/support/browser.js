@@ -24,9 +24,15 @@ const browser = await chromium.launch({
 });
 after(() => browser.close());
 
-/** Opens the console in a new profile. A script error or a policy violation fails the test. */
+let window;
+
+/** Opens the console in a new tab, which has no token. A script error or a policy violation fails the test. */
 export async function open(t, member, hash = "") {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 860 }, ...member.tlsOptions });
+  if (!window) {
+    window = await browser.newContext({ viewport: { width: 1280, height: 860 }, ...member.tlsOptions });
+    await window.newPage(); // Keeps the window open between tests; creating one is slow.
+  }
+  const page = await window.newPage();
   const problems = [];
   page.on("pageerror", (error) => problems.push(error.stack));
   page.on("console", (message) => /Content Security Policy/.test(message.text()) && problems.push(message.text()));

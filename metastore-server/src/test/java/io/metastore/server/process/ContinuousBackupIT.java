@@ -1,0 +1,441 @@
+package io.metastore.server.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.Event;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.KeyValue;
+import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.api.rpc.LeaseTimeToLiveRequest;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.PutRequest;
+import io.metastore.api.rpc.PutResponse;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeResponse;
+import io.metastore.api.rpc.StatusRequest;
+import io.metastore.api.rpc.StatusResponse;
+import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.server.MetaStoreServer;
+import io.metastore.server.backup.continuous.BackupCommand;
+import io.metastore.server.config.Flag;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restores from the backups of real processes. */
+@Tag("compat")
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+class ContinuousBackupIT {
+    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final ByteString FROM = ByteString.copyFromUtf8("k");
+    private static final ByteString TO = ByteString.copyFromUtf8("l");
+    private static final int WRITERS = 6;
+
+    @TempDir
+    Path directory;
+
+    private final List<Event> history = new ArrayList<>();
+    private final List<Long> compactions = new ArrayList<>(List.of(1L));
+    private final List<Process> shells = new ArrayList<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final AtomicLong written = new AtomicLong();
+    private volatile boolean stopping;
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        channels.forEach(ManagedChannel::shutdownNow);
+        for (Process shell : shells) {
+            shell.descendants().forEach(ProcessHandle::destroyForcibly);
+            shell.destroyForcibly().waitFor();
+        }
+    }
+
+    @Test
+    void randomRevisionsEqualTheRecordedHistoryAfterLeadersAreKilledDuringSnapshots() throws Exception {
+        Program program = Binaries.metastore().withFlags("--backup-interval=300ms", "--backup-snapshot-interval=1s");
+        Path separate = directory.resolve("separate");
+        ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
+        try (ProcessCluster cluster =
+                new ProcessCluster(program.withFlags("--backup-dir=" + shared()), directory.resolve("cluster"), 3)) {
+            cluster.member(2).runBy(program.withEnvironment("ETCD_BACKUP_DIR", separate.toString()));
+            cluster.start();
+            // Makes snapshots long enough to be interrupted.
+            call(cluster.member(0), channel -> kv(channel)
+                    .put(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("large"))
+                            .setValue(ByteString.copyFrom(new byte[1 << 20]))
+                            .build()));
+            for (int i = 0; i < WRITERS; i++) {
+                ProcessMember member = cluster.member(i % 3);
+                writers.execute(() -> write(member));
+            }
+            for (int round = 0; round < 2; round++) {
+                ProcessMember leader = Eventually.answer(BOUND, () -> cluster.members().stream()
+                        .filter(ContinuousBackupIT::isLeader)
+                        .findFirst()
+                        .orElseThrow());
+                recordAndCompact(leader);
+                killDuringSnapshot(leader, leader.equals(cluster.member(2)) ? separate : shared());
+                awaitWrites();
+                leader.start();
+            }
+            recordAndCompact(cluster.member(0));
+            awaitBackup(recorded(), shared(), separate);
+            cluster.members().forEach(ProcessMember::kill);
+        } finally {
+            stopping = true;
+            writers.shutdown();
+            assertThat(writers.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+        }
+
+        assertThat(backup("verify", shared(), separate))
+                .contains("All files are intact")
+                .doesNotContain("no chain has");
+        for (long revision :
+                new Random().longs(2, recorded() + 1).distinct().limit(20).toArray()) {
+            Path data = directory.resolve("restored-" + revision);
+            backup("restore", shared(), separate, "--to-revision=" + revision, "--data-dir=" + data);
+            try (MetaStoreServer restored = MetaStoreServer.builder()
+                    .name("default")
+                    .dataDir(data)
+                    .build()
+                    .start()) {
+                assertRestored(channel(restored), revision);
+            }
+            FileTrees.delete(data);
+        }
+    }
+
+    @Test
+    void embeddedMemberBacksUpItsLastWriteAndRestoresWithABump() throws Exception {
+        for (int start = 0; start < 2; start++) {
+            try (MetaStoreServer server = MetaStoreServer.builder()
+                    .dataDir(directory.resolve("data"))
+                    .option(Flag.BACKUP_DIR, shared().toString())
+                    .option(Flag.BACKUP_INTERVAL, "1h")
+                    .build()
+                    .start()) {
+                int snapshots = start + 1;
+                Eventually.await(
+                        BOUND,
+                        () -> "a snapshot of this start",
+                        () -> FileTrees.files(shared()).stream()
+                                        .filter(file -> file.toString().endsWith(".db"))
+                                        .count()
+                                == snapshots);
+                var unused = kv(channel(server))
+                        .put(PutRequest.newBuilder().setKey(FROM).build());
+            }
+        }
+        awaitBackup(3, shared());
+        Path data = directory.resolve("restored");
+        backup("restore", shared(), "--to-revision=2", "--data-dir=" + data, "--bump-revision=100", "--mark-compacted");
+        try (MetaStoreServer restored =
+                MetaStoreServer.builder().name("default").dataDir(data).build().start()) {
+            RangeResponse range = range(channel(restored), 0);
+            assertThat(range.getHeader().getRevision()).isEqualTo(102);
+            assertThat(range.getKvsList()).extracting(KeyValue::getModRevision).containsExactly(2L);
+        }
+    }
+
+    @Test
+    void runbookUndoesAnAccidentalDelete() throws Exception {
+        String page = Files.readString(Path.of("../docs/operations/continuous-backup.md"));
+        Program program = Binaries.metastore().withFlags("--backup-dir=" + shared(), "--backup-interval=200ms");
+        try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start();
+                ProcessMember temporary = new ProcessMember(program, directory.resolve("undo"))) {
+            etcdctl(member, "put", "/app/a", "two\nlines");
+            etcdctl(member, "put", "/app/b", "2");
+            String before = etcdctl(member, "get", "--prefix", "/");
+            etcdctl(member, "del", "--prefix", "/app/");
+            etcdctl(member, "put", "/later", "kept");
+            etcdctl(member, "compact", "--physical", "5");
+            awaitBackup(5, shared());
+            List<String> steps = Pattern.compile("(?s)```sh\n(.*?)```")
+                    .matcher(page.substring(page.indexOf("## Undo")))
+                    .results()
+                    .map(block -> block.group(1)
+                            .replace("=1041", "=3")
+                            .replace("/mnt/backups/prod", shared().toString())
+                            .replace("127.0.0.1:12379", temporary.endpoint())
+                            .replace("http://127.0.0.1:12380", temporary.peerUrl())
+                            .replace("10.0.0.1:2379", member.endpoint()))
+                    .toList();
+            assertThat(steps.get(2)).contains(temporary.endpoint(), member.endpoint());
+
+            Path found = shell(steps.get(0));
+            assertThat(shells.get(0).waitFor()).isZero();
+            assertThat(Files.readString(found)).containsPattern("\n4 +\\S+ +2 +/app/a\n");
+            shell(steps.get(1));
+            Eventually.answer(BOUND, () -> call(temporary, channel -> range(channel, 3)));
+            shell(steps.get(2));
+            Eventually.answer(BOUND, () -> assertThat(etcdctl(member, "get", "--prefix", "/"))
+                    .isEqualTo(before + "/later\nkept\n"));
+        }
+    }
+
+    private void assertRestored(ManagedChannel channel, long revision) {
+        RangeResponse now = range(channel, 0);
+        assertThat(now.getHeader().getRevision()).isEqualTo(revision);
+        assertThat(now.getKvsList()).as("revision %d", revision).isEqualTo(recordedAt(revision));
+        long oldest = compactions.stream()
+                .filter(each -> each <= revision)
+                .max(Long::compare)
+                .orElseThrow();
+        assertThat(range(channel, oldest).getKvsList())
+                .as("revision %d in %d", oldest, revision)
+                .isEqualTo(recordedAt(oldest));
+        for (KeyValue key : now.getKvsList()) {
+            if (key.getLease() != 0) {
+                assertThat(LeaseGrpc.newBlockingStub(channel)
+                                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
+                                        .setID(key.getLease())
+                                        .setKeys(true)
+                                        .build())
+                                .getKeysList())
+                        .contains(key.getKey());
+            }
+        }
+    }
+
+    private List<KeyValue> recordedAt(long revision) {
+        Map<String, KeyValue> keys = new TreeMap<>();
+        for (Event event : history) {
+            if (event.getKv().getModRevision() <= revision) {
+                keys.compute(
+                        event.getKv().getKey().toStringUtf8(),
+                        (key, old) -> event.getType() == Event.EventType.PUT ? event.getKv() : null);
+            }
+        }
+        return List.copyOf(keys.values());
+    }
+
+    private long recorded() {
+        return compactions.get(compactions.size() - 1);
+    }
+
+    private void recordAndCompact(ProcessMember member) {
+        long revision = awaitWrites();
+        compactions.add(call(member, channel -> {
+            RecordedWatch watch = RecordedWatch.start(
+                    channel,
+                    WatchCreateRequest.newBuilder()
+                            .setKey(FROM)
+                            .setRangeEnd(TO)
+                            .setStartRevision(recorded() + 1)
+                            .build());
+            Eventually.await(BOUND, () -> "events up to " + revision, () -> watch.lastRevision() >= revision);
+            watch.responses().stream()
+                    .flatMap(response -> response.getEventsList().stream())
+                    .filter(event -> event.getKv().getModRevision() <= revision)
+                    .forEach(history::add);
+            Eventually.await(BOUND, () -> "a compaction", () -> compact(channel, revision));
+            return revision;
+        }));
+    }
+
+    private static boolean compact(ManagedChannel channel, long revision) {
+        try {
+            return kv(channel)
+                    .compact(
+                            CompactionRequest.newBuilder().setRevision(revision).build())
+                    .hasHeader();
+        } catch (StatusRuntimeException failure) {
+            return String.valueOf(failure.getMessage()).contains("has been compacted");
+        }
+    }
+
+    private long awaitWrites() {
+        long goal = written.get() + 300;
+        Eventually.await(BOUND, () -> "revision " + goal, () -> written.get() >= goal);
+        return written.get();
+    }
+
+    /** One partial file is the open increment, and a second one is a snapshot. */
+    private static void killDuringSnapshot(ProcessMember member, Path root) throws IOException {
+
+        long deadline = System.nanoTime() + BOUND.toNanos();
+        while (true) {
+            Path chain = newest(newest(root, member.memberName() + "-"), "");
+            assertThat(deadline - System.nanoTime())
+                    .as("time left to see a snapshot in %s", chain)
+                    .isPositive();
+            if (partialFiles(chain) == 2) {
+                member.pause();
+                if (partialFiles(chain) == 2) {
+                    member.kill();
+                    return;
+                }
+                member.resume();
+            }
+            LockSupport.parkNanos(500_000);
+        }
+    }
+
+    private static Path newest(Path parent, String prefix) throws IOException {
+        try (Stream<Path> files = Files.list(parent)) {
+            return files.filter(file -> file.toFile().getName().startsWith(prefix))
+                    .max(Path::compareTo)
+                    .orElseThrow();
+        }
+    }
+
+    private static long partialFiles(Path chain) throws IOException {
+        try (Stream<Path> files = Files.list(chain)) {
+            return files.filter(file -> file.toString().endsWith(".tmp")).count();
+        }
+    }
+
+    private void write(ProcessMember member) {
+        Random random = new Random();
+        ManagedChannel channel = member.channel();
+        while (!stopping) {
+            try {
+                var leases = LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.SECONDS);
+                var kv = kv(channel).withDeadlineAfter(2, TimeUnit.SECONDS);
+                long lease = leases.leaseGrant(
+                                LeaseGrantRequest.newBuilder().setTTL(600).build())
+                        .getID();
+                for (int i = 0; i < 6; i++) {
+                    PutResponse put = kv.put(PutRequest.newBuilder()
+                            .setKey(key(random.nextInt(100)))
+                            .setValue(key(random.nextInt()))
+                            .setLease(i < 2 ? lease : 0)
+                            .build());
+                    written.accumulateAndGet(put.getHeader().getRevision(), Math::max);
+                }
+                int first = random.nextInt(100);
+                var unused = random.nextBoolean()
+                        ? leases.leaseRevoke(LeaseRevokeRequest.newBuilder()
+                                        .setID(lease)
+                                        .build())
+                                .getHeader()
+                        : kv.deleteRange(DeleteRangeRequest.newBuilder()
+                                        .setKey(key(first))
+                                        .setRangeEnd(key(first + 3))
+                                        .build())
+                                .getHeader();
+            } catch (StatusRuntimeException memberOrLeaderIsDown) {
+                LockSupport.parkNanos(100_000_000);
+                channel.resetConnectBackoff();
+            }
+        }
+        channel.shutdownNow();
+    }
+
+    private ManagedChannel channel(MetaStoreServer server) {
+        ManagedChannel channel = server.channel();
+        channels.add(channel);
+        return channel;
+    }
+
+    private Path shared() {
+        return directory.resolve("backup");
+    }
+
+    private static void awaitBackup(long revision, Path... roots) throws Exception {
+        Eventually.answer(
+                BOUND, () -> assertThat(backup("list", (Object[]) roots).lines())
+                        .anyMatch(line -> line.matches("\\d.*") && Long.parseLong(line.split(" +", 3)[1]) >= revision));
+    }
+
+    private static String backup(String command, Object... arguments) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(text, true, StandardCharsets.UTF_8);
+        int exitCode = BackupCommand.run(
+                Stream.concat(Stream.of(command), Stream.of(arguments).map(String::valueOf))
+                        .toList(),
+                out,
+                out);
+        assertThat(exitCode).as(text.toString(StandardCharsets.UTF_8)).isZero();
+        return text.toString(StandardCharsets.UTF_8);
+    }
+
+    private String etcdctl(ProcessMember member, String... arguments) throws Exception {
+        return ToolRun.of(
+                        directory,
+                        Binaries.etcdctl(),
+                        Stream.concat(Stream.of("--endpoints=" + member.endpoint()), Stream.of(arguments))
+                                .toArray(String[]::new))
+                .output();
+    }
+
+    /** Starts a script and returns its output file. */
+    private Path shell(String script) throws IOException {
+        Path output = Files.createTempFile(directory, "shell", ".out");
+        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", script)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile());
+        Path launcher = Path.of(Binaries.metastore().command().get(0)).toAbsolutePath();
+        builder.environment().putAll(Binaries.metastore().environment());
+        builder.environment()
+                .put(
+                        "PATH",
+                        Binaries.etcdctl().toAbsolutePath().getParent() + ":" + launcher.getParent() + ":"
+                                + System.getenv("PATH"));
+        shells.add(builder.start());
+        return output;
+    }
+
+    private static boolean isLeader(ProcessMember member) {
+        StatusResponse status = call(
+                member, channel -> MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance()));
+        return status.getLeader() == status.getHeader().getMemberId();
+    }
+
+    private static <T> T call(ProcessMember member, Function<ManagedChannel, T> call) {
+        ManagedChannel channel = member.channel();
+        try {
+            return call.apply(channel);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static RangeResponse range(ManagedChannel channel, long revision) {
+        return kv(channel)
+                .range(RangeRequest.newBuilder()
+                        .setKey(FROM)
+                        .setRangeEnd(TO)
+                        .setRevision(revision)
+                        .build());
+    }
+
+    private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
+        return KVGrpc.newBlockingStub(channel);
+    }
+
+    private static ByteString key(int number) {
+        return ByteString.copyFromUtf8("k" + number);
+    }
+}

@@ -81,6 +81,8 @@ test("a restricted user sees and watches only permitted keys", async (t) => {
   await fill(page, "Key", "/vault/secret");
   await click(page, "Start");
   await expectText(page, "permission denied");
+  await page.getByRole("link", { name: "Traffic" }).click();
+  await expectText(page, "require the root role");
 });
 
 test("an edit survives the end of its token and is audited", async (t) => {

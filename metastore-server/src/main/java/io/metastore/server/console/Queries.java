@@ -27,7 +27,7 @@ final class Queries {
                     new JsonPrimitive(Base64.getEncoder().encodeToString(key.bytes())))
             .create();
 
-    record Session(boolean authEnabled, String user) {}
+    record Session(boolean authEnabled, String user, boolean admin) {}
 
     record KeyInfo(boolean writable, long deletionRevision) {}
 
@@ -62,7 +62,7 @@ final class Queries {
         return switch (name) {
             case "session" ->
                 completedFuture(
-                        new Session(viewer.auth().enabled(), viewer.caller().user()));
+                        new Session(viewer.auth().enabled(), viewer.caller().user(), viewer.isAdmin()));
             case "overview" -> overview.read(viewer);
             case "children" ->
                 completedFuture(keys.list(

@@ -161,9 +161,6 @@ class ConsoleTest {
                 .map(JsonElement::getAsString)
                 .containsExactly(base64("a"), base64("shared/mine"));
         assertThat(query("lease-keys", "{\"id\":\"2\"}").getAsJsonArray("keys")).isEmpty();
-        assertThat(column(query("traffic", "{}"), "writes", "key"))
-                .containsExactlyInAnyOrder(base64("a"), base64("shared/mine"));
-        assertThat(query("traffic", "{}").getAsJsonArray("clients")).isEmpty();
         assertThat(query("overview", "{}").toString())
                 .contains("\"keys\":\"2\"")
                 .doesNotContain("storage");
@@ -172,6 +169,18 @@ class ConsoleTest {
 
         auth.revoke("r", "shared/mine", "");
         assertThat(column(query("children", "{}"), "children", "name")).containsExactly(base64("a"));
+    }
+
+    @Test
+    void trafficRequiresTheRootRole() throws Exception {
+        start();
+        assertThat(AuthFixture.get(member.channel(), "absent")).isZero();
+        AuthFixture auth = new AuthFixture(member.channel()).setUp().enable();
+
+        token = auth.token("alice", AuthFixture.ALICE_PASSWORD);
+        assertThat(post("api/traffic", "{}").status()).isEqualTo(403);
+        token = auth.token("root", AuthFixture.ROOT_PASSWORD);
+        assertThat(column(query("traffic", "{}"), "reads", "key")).containsExactly(base64("absent"));
     }
 
     @Test

@@ -1,8 +1,6 @@
 package io.metastore.server.diagnostics.sampling;
 
-import com.google.protobuf.ByteString;
 import io.metastore.storage.mvcc.Key;
-import io.metastore.storage.mvcc.KeyRange;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,15 +46,7 @@ public record TrafficReport(
      * A key or requested range that was read or written.
      * @param end null for a single key
      */
-    public record HotKey(Key key, @Nullable Key end, Requests requests) {
-        /** The requested range; null if sampling may have truncated a bound. */
-        public @Nullable KeyRange range() {
-            ByteString rangeEnd = end == null ? ByteString.EMPTY : ByteString.copyFrom(end.bytes());
-            return Math.max(key.length(), rangeEnd.size()) < KeyUse.MAX_KEY_BYTES
-                    ? KeyRange.fromRequest(ByteString.copyFrom(key.bytes()), rangeEnd)
-                    : null;
-        }
-    }
+    public record HotKey(Key key, @Nullable Key end, Requests requests) {}
 
     /**
      * A client and its request count.

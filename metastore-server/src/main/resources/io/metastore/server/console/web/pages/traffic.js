@@ -4,7 +4,7 @@ import { query } from "../lib/api.js";
 import { escapeBytes } from "../lib/bytes.js";
 import { approximate, count, duration } from "../lib/format.js";
 import { card, code, h, muted, stack, table } from "../ui/dom.js";
-import { placeholder, poll } from "../ui/states.js";
+import { load, placeholder, poll } from "../ui/states.js";
 
 /**
  * @typedef {{about: string}} Requests
@@ -17,7 +17,11 @@ const REFRESH_MILLIS = 3000;
 
 /** @param {AbortSignal} signal */
 export function trafficPage(signal) {
-  return poll(signal, REFRESH_MILLIS, async () => report(await query("traffic")));
+  return load(async () => {
+    const { admin } = await query("session");
+    if (!admin) return card("", placeholder("Hot keys and clients require the root role."));
+    return poll(signal, REFRESH_MILLIS, async () => report(await query("traffic")));
+  });
 }
 
 /** @param {Traffic} traffic */

@@ -187,8 +187,10 @@ final class ClientServerFactory {
         StatsEndpoint stats = new StatsEndpoint(
                 callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
         HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
-        PeerStatus peerStatus =
-                new PeerStatus(replica, () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"));
+        PeerStatus peerStatus = new PeerStatus(
+                replica,
+                () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"),
+                threads.pool("peer-status", 1, CONSOLE_QUEUE));
         if (config.http().console()) {
             Console.Sources sources = new Console.Sources(replica, peerStatus, background.leases(), scrapes, traffic);
             http = http.with(

@@ -1,11 +1,16 @@
 package io.metastore.server.cluster;
 
+import io.metastore.server.peer.PeerException;
+import io.metastore.server.peer.PeerNetwork;
 import io.metastore.server.replication.Replica;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 
 /** Exchanges status reports between members on demand. Every member responds, so that any one can run the console. */
 public final class PeerStatus {
@@ -35,10 +40,21 @@ public final class PeerStatus {
     private final DoubleSupplier backupAgeSeconds;
 
     /** Starts serving peers' requests. */
-    public PeerStatus(Replica replica, DoubleSupplier backupAgeSeconds) {
+    public PeerStatus(Replica replica, DoubleSupplier backupAgeSeconds, Executor executor) {
         this.replica = replica;
         this.backupAgeSeconds = backupAgeSeconds;
-        replica.peers().handle(METHOD, (from, body, reply) -> reply.answered(local().encode()));
+        replica.peers().handle(METHOD, handler(this::local, executor));
+    }
+
+    /** Reading the applied index takes jraft's node lock, which the peer event loop must not wait for. */
+    static PeerNetwork.Handler handler(Supplier<Report> report, Executor executor) {
+        return (from, body, reply) -> {
+            try {
+                executor.execute(() -> reply.answered(report.get().encode()));
+            } catch (RejectedExecutionException full) {
+                reply.failed(new PeerException(PeerException.Kind.BUSY, "too many status requests"));
+            }
+        };
     }
 
     /** Requests a member's report. It is empty if the member is unreachable or too old to know the request. */

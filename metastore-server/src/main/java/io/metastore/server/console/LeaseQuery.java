@@ -1,10 +1,10 @@
 package io.metastore.server.console;
 
 import io.metastore.server.lease.LeaseAuthority;
-import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -24,22 +24,18 @@ final class LeaseQuery {
     record KeyPage(List<Key> keys, @Nullable Key next) {}
 
     private final Lessor lessor;
+    private final LeaseFinder finder;
     private final LeaseAuthority authority;
 
-    LeaseQuery(Lessor lessor, LeaseAuthority authority) {
-        this.lessor = lessor;
+    LeaseQuery(StateMachine state, LeaseAuthority authority) {
+        this.lessor = state.leases();
+        this.finder = new LeaseFinder(lessor, state.store());
         this.authority = authority;
     }
 
     /** Lists leases in unsigned order of their IDs, with the leader's TTLs. */
     CompletableFuture<LeasePage> list(long from, Viewer viewer) {
-        List<Long> ids = lessor.all().stream()
-                .map(Lease::id)
-                .filter(id -> Long.compareUnsigned(id, from) >= 0)
-                .sorted(Long::compareUnsigned)
-                .filter(id -> viewer.isAdmin() || !firstKeys(id, viewer).keys().isEmpty())
-                .limit(PAGE_LEASES + 1)
-                .toList();
+        List<Long> ids = finder.find(from, PAGE_LEASES + 1, viewer);
         List<CompletableFuture<Row>> rows =
                 ids.stream().limit(PAGE_LEASES).map(id -> row(id, viewer)).toList();
         return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))

@@ -97,9 +97,7 @@ final class OverviewQuery {
                 leadership.leaderMemberId(),
                 leadership.term(),
                 state.store().currentRevision(),
-                viewer.readableRanges().stream()
-                        .mapToLong(range -> state.store().count(range, 0))
-                        .sum(),
+                viewer.readableKeyCount(state.store()),
                 viewer.isAdmin()
                         ? new Storage(
                                 state.dbSize(),

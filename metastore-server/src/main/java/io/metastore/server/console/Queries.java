@@ -43,7 +43,7 @@ final class Queries {
         this.executor = executor;
         this.keys = new KeyBrowser(sources.replica().state().store());
         this.overview = new OverviewQuery(sources.replica(), sources.peers(), sources.scrapes(), executor);
-        this.leases = new LeaseQuery(sources.replica().state().leases(), sources.leases());
+        this.leases = new LeaseQuery(sources.replica().state(), sources.leases());
         this.traffic = sources.traffic();
     }
 

@@ -5,6 +5,7 @@ import io.metastore.server.grpc.auth.Access;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.MvccStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,12 @@ record Viewer(AuthState auth, Caller caller) {
     /** True for the root role, and for everybody while auth is disabled. */
     boolean isAdmin() {
         return auth.refusalToAdminister(caller) == null;
+    }
+
+    long readableKeyCount(MvccStore store) {
+        return readableRanges().stream()
+                .mapToLong(range -> store.count(range, 0))
+                .sum();
     }
 
     List<KeyRange> readableRanges() {

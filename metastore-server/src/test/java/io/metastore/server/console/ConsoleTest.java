@@ -29,6 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The console's HTTP routes. The browser tests are in {@code src/test/console}. */
 @Timeout(60)
@@ -198,6 +200,24 @@ class ConsoleTest {
         assertThat(query("lease-keys", "{\"id\":\"-2\",\"from\":" + next + "}").getAsJsonArray("keys"))
                 .map(JsonElement::getAsString)
                 .containsExactly(base64("k200"));
+    }
+
+    /** With few leases the query probes each one; with many it scans the readable keys. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 60})
+    void hiddenLeasesAffectNeitherRowsNorPaging(int hidden) throws Exception {
+        start();
+        for (int id = 1; id <= hidden; id++) {
+            lease(id, "hidden" + id);
+        }
+        lease(-2, IntStream.range(0, 70).mapToObj(i -> "r" + i).toArray(String[]::new));
+        lease(100, "a");
+        token = new AuthFixture(member.channel()).setUp().enable().token("alice", AuthFixture.ALICE_PASSWORD);
+
+        JsonObject page = query("leases", "{}");
+        assertThat(column(page, "leases", "id")).containsExactly("100", "-2");
+        assertThat(page.has("next")).isFalse();
+        assertThat(column(query("leases", "{\"from\":101}"), "leases", "id")).containsExactly("-2");
     }
 
     @Test

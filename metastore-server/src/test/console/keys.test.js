@@ -61,6 +61,7 @@ test("history pages back to the compaction", async (t) => {
   const page = await openKey(t, "counter");
   await click(page, "Older");
   await expectText(page, "Older versions have been compacted");
+  await expectText(page, "Version 5, compared with version 4");
   await click(page, `Rev ${revisions[2]}`);
   await expectText(page, "value 3");
 });

@@ -20,6 +20,7 @@ test("every pair of bytes survives escaping and hex editing", () => {
 
 test("escaping reveals invisible characters and keeps readable ones", () => {
   assert.equal(escapeBytes("\xc3\xa9 \xe2\x80\xae"), String.raw`é \xe2\x80\xae`);
+  assert.equal(escapeBytes("a\xef\xb8\x8f\xe3\x85\xa4"), String.raw`a\xef\xb8\x8f\xe3\x85\xa4`);
   assert.throws(() => unescapeBytes("\\q"), /Invalid escape/);
 });
 

@@ -52,7 +52,8 @@ async function readVersions(key, revision) {
       if (version.version === "1") return { versions, end: `Created at revision ${version.create_revision}.` };
       revision = BigInt(version.mod_revision) - 1n;
     }
-    return { versions, older: revision };
+    // The next page repeats the oldest version, which has no predecessor to compare with on this one.
+    return { versions, older: revision + 1n };
   } catch (error) {
     if (!String(error).includes("has been compacted")) throw error;
     return { versions, end: "Older versions have been compacted." };

@@ -1,6 +1,7 @@
 /** @typedef {string} Bytes One character per byte, as `atob` returns. */
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const INVISIBLE = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
 const UTF8_SEQUENCE_OR_BYTE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
 
 /** @param {string} text */
@@ -27,7 +28,7 @@ export function decodeUtf8(bytes) {
 export function escapeBytes(bytes) {
   return bytes.replaceAll("\\", "\\\\").replace(UTF8_SEQUENCE_OR_BYTE, (sequence) => {
     const text = decodeUtf8(sequence);
-    return text && !/[\p{C}\p{Z}]/u.test(text) ? text : `\\x${hexPairs(sequence).join("\\x")}`;
+    return text && !INVISIBLE.test(text) ? text : `\\x${hexPairs(sequence).join("\\x")}`;
   });
 }
 

@@ -98,13 +98,15 @@ class ContinuousBackupIT {
                 ProcessMember member = cluster.member(i % 3);
                 writers.execute(() -> write(member));
             }
-            for (int round = 0; round < 2; round++) {
+            boolean interrupted = false;
+            for (int round = 0; round < 2 || !interrupted; round++) {
+                assertThat(round).as("kills that missed a snapshot").isLessThan(8);
                 ProcessMember leader = Eventually.answer(BOUND, () -> cluster.members().stream()
                         .filter(ContinuousBackupIT::isLeader)
                         .findFirst()
                         .orElseThrow());
                 recordAndCompact(leader);
-                killDuringSnapshot(leader, leader.equals(cluster.member(2)) ? separate : shared());
+                interrupted |= killDuringSnapshot(leader, leader.equals(cluster.member(2)) ? separate : shared());
                 awaitWrites();
                 leader.start();
             }
@@ -144,19 +146,15 @@ class ContinuousBackupIT {
                     .option(Flag.BACKUP_INTERVAL, "1h")
                     .build()
                     .start()) {
-                int snapshots = start + 1;
-                Eventually.await(
-                        BOUND,
-                        () -> "a snapshot of this start",
-                        () -> FileTrees.files(shared()).stream()
-                                        .filter(file -> file.toString().endsWith(".db"))
-                                        .count()
-                                == snapshots);
+                awaitBackup(start + 1, shared());
                 var unused = kv(channel(server))
                         .put(PutRequest.newBuilder().setKey(FROM).build());
             }
         }
         awaitBackup(3, shared());
+        assertThat(FileTrees.files(shared()))
+                .filteredOn(file -> file.toString().endsWith(".db"))
+                .hasSize(1);
         Path data = directory.resolve("restored");
         backup("restore", shared(), "--to-revision=2", "--data-dir=" + data, "--bump-revision=100", "--mark-compacted");
         try (MetaStoreServer restored =
@@ -280,22 +278,17 @@ class ContinuousBackupIT {
         return written.get();
     }
 
-    /** One partial file is the open increment, and a second one is a snapshot. */
-    private static void killDuringSnapshot(ProcessMember member, Path root) throws IOException {
-
+    /** Returns false if the snapshot completed before the kill. */
+    private static boolean killDuringSnapshot(ProcessMember member, Path root) throws IOException {
         long deadline = System.nanoTime() + BOUND.toNanos();
         while (true) {
             Path chain = newest(newest(root, member.memberName() + "-"), "");
             assertThat(deadline - System.nanoTime())
                     .as("time left to see a snapshot in %s", chain)
                     .isPositive();
-            if (partialFiles(chain) == 2) {
-                member.pause();
-                if (partialFiles(chain) == 2) {
-                    member.kill();
-                    return;
-                }
-                member.resume();
+            if (isWritingSnapshot(chain)) {
+                member.kill();
+                return isWritingSnapshot(chain);
             }
             LockSupport.parkNanos(500_000);
         }
@@ -309,9 +302,9 @@ class ContinuousBackupIT {
         }
     }
 
-    private static long partialFiles(Path chain) throws IOException {
+    private static boolean isWritingSnapshot(Path chain) throws IOException {
         try (Stream<Path> files = Files.list(chain)) {
-            return files.filter(file -> file.toString().endsWith(".tmp")).count();
+            return files.anyMatch(file -> file.toFile().getName().startsWith("partial-snapshot"));
         }
     }
 

@@ -9,17 +9,27 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 
 /** An owner-only file that gets its name only when it is complete and durable. */
 final class AtomicFile implements AutoCloseable {
-    static final String TEMPORARY = ".tmp";
+    private static final String TEMPORARY = ".tmp";
 
     private final Path temporary;
     private final FileChannel channel;
 
-    AtomicFile(Path directory) throws IOException {
-        temporary = Files.createTempFile(directory, "partial-", TEMPORARY, OwnerOnly.file(directory));
+    AtomicFile(Path directory, String kind) throws IOException {
+        temporary = Files.createTempFile(directory, "partial-" + kind + "-", TEMPORARY, OwnerOnly.file(directory));
         channel = FileChannel.open(temporary, StandardOpenOption.WRITE);
+    }
+
+    /** Deletes those of the files that were never published. */
+    static void deletePartial(List<Path> files) throws IOException {
+        for (Path file : files) {
+            if (file.toString().endsWith(TEMPORARY)) {
+                Files.deleteIfExists(file);
+            }
+        }
     }
 
     void write(ByteBuffer bytes) throws IOException {

@@ -124,6 +124,10 @@ public final class BackupCommand {
         if (!catalog.problems().isEmpty()) {
             throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
         }
+        Catalog.Gap gap = catalog.firstLoss().orElse(null);
+        if (gap != null) {
+            throw new IOException(gap.describe() + "; the last restorable revision before them is " + gap.before());
+        }
         out.println("All files are intact; the last restorable revision is " + last);
     }
 
@@ -238,7 +242,7 @@ public final class BackupCommand {
                 .name("metastore " + NAME)
                 .addOption(Subcommands.helpOption())
                 .addSubcommand("list", command("Lists the restorable revisions and times."))
-                .addSubcommand("verify", command("Checks every file, and fails if one is corrupt or missing."))
+                .addSubcommand("verify", command("Checks every file, and fails on corruption or a gap."))
                 .addSubcommand("deletes", deletes)
                 .addSubcommand("export", export)
                 .addSubcommand(

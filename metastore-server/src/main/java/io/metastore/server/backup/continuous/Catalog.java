@@ -5,10 +5,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** The chains in a set of backup, member or chain directories. */
@@ -63,17 +66,45 @@ record Catalog(List<Chain> chains) {
         chains.stream()
                 .filter(chain -> chain.spans().isEmpty())
                 .forEach(chain -> omissions.add(chain.directory() + " has no usable snapshot"));
+        gaps().forEach(gap -> omissions.add(gap.describe()));
+        return omissions;
+    }
+
+    /** The revisions between two restorable ones. */
+    record Gap(long before, long after) {
+        String describe() {
+            return "no chain has revisions " + (before + 1) + " to " + (after - 1);
+        }
+    }
+
+    /** The first gap inside one member's backup. Other gaps follow from a revision bump or a replaced member. */
+    Optional<Gap> firstLoss() {
+        return gaps().stream()
+                .filter(gap -> !Collections.disjoint(
+                        membersWith(span -> span.last().revision() <= gap.before()),
+                        membersWith(span -> span.first().revision() >= gap.after())))
+                .findFirst();
+    }
+
+    private Set<Path> membersWith(Predicate<Span> test) {
+        return spans().stream()
+                .filter(test)
+                .map(span -> span.directory().resolveSibling("."))
+                .collect(Collectors.toSet());
+    }
+
+    private List<Gap> gaps() {
+        List<Gap> gaps = new ArrayList<>();
         long covered = 0;
         for (Span span : spans().stream()
                 .sorted(Comparator.comparingLong(each -> each.first().revision()))
                 .toList()) {
             if (covered > 0 && span.first().revision() > covered + 1) {
-                omissions.add("no chain has revisions " + (covered + 1) + " to "
-                        + (span.first().revision() - 1));
+                gaps.add(new Gap(covered, span.first().revision()));
             }
             covered = Math.max(covered, span.last().revision());
         }
-        return omissions;
+        return gaps;
     }
 
     List<String> problems() {

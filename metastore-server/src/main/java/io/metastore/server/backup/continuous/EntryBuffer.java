@@ -14,11 +14,13 @@ import org.jspecify.annotations.Nullable;
 /** Passes entries from the apply thread to the backup thread. When full, it ends the chain instead of blocking. */
 final class EntryBuffer implements EntryListener {
     private static final int ENTRY_OVERHEAD_BYTES = 160;
-    private static final int WAKE_BYTES = 256 << 10;
+    /** Keeps each fsync short, because entries queue up meanwhile. */
+    static final int INCREMENT_BYTES = 4 << 20;
 
     private final StateMachine state;
     private final InstantSource clock;
     private final long maxBytes;
+    private final long wakeBytes;
     private List<AppliedEntry> entries = new ArrayList<>();
     private long queuedBytes;
     private long takenBytes;
@@ -32,6 +34,7 @@ final class EntryBuffer implements EntryListener {
         this.state = state;
         this.clock = clock;
         this.maxBytes = maxBytes;
+        this.wakeBytes = Math.min(INCREMENT_BYTES, maxBytes / 4);
         this.last = positionOfState();
     }
 
@@ -47,7 +50,7 @@ final class EntryBuffer implements EntryListener {
         if (endReason == null) {
             entries.add(new AppliedEntry(last, data));
             queuedBytes += data.remaining() + ENTRY_OVERHEAD_BYTES;
-            if (queuedBytes >= WAKE_BYTES) {
+            if (queuedBytes >= wakeBytes) {
                 notifyAll();
             }
         }
@@ -75,10 +78,31 @@ final class EntryBuffer implements EntryListener {
         }
     }
 
+    synchronized boolean hasEnded() {
+        return endReason != null;
+    }
+
+    synchronized long lastIndex() {
+        return last.index();
+    }
+
+    /** Discards the entries up to an index. Returns the position after them, or {@code from} if there are none. */
+    synchronized Position skip(Position from, long index) {
+        Position reached = from;
+        int count = 0;
+        while (count < entries.size() && entries.get(count).position().index() <= index) {
+            AppliedEntry entry = entries.get(count++);
+            reached = entry.position();
+            queuedBytes -= entry.data().remaining() + ENTRY_OVERHEAD_BYTES;
+        }
+        entries.subList(0, count).clear();
+        return reached;
+    }
+
     /** Releases the entries taken before, and waits until enough are queued for one write. */
     synchronized void await(long deadlineNanos) throws InterruptedException {
         takenBytes = 0;
-        while (endReason == null && queuedBytes < WAKE_BYTES && deadlineNanos - System.nanoTime() > 0) {
+        while (endReason == null && queuedBytes < wakeBytes && deadlineNanos - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
         }
     }

@@ -60,6 +60,14 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
         }
     }
 
+    static String name(long sequence) {
+        return String.format(Locale.ROOT, "%016d.inc", sequence);
+    }
+
+    long sequence() {
+        return Long.parseLong(String.valueOf(file.getFileName()).replace(".inc", ""));
+    }
+
     void verify() throws IOException {
         try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(file), new CRC32C())) {
             ByteStreams.exhaust(ByteStreams.limit(in, bodyBytes));
@@ -110,7 +118,7 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
         private long entryBytes;
 
         Writer(Path directory, Position start) throws IOException {
-            this.out = new AtomicFile(directory);
+            this.out = new AtomicFile(directory, "increment");
             this.start = start;
             this.end = start;
         }
@@ -133,10 +141,6 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
             }
         }
 
-        long entryBytes() {
-            return entryBytes;
-        }
-
         Increment publish(long sequence, long clusterId, InSync inSync) throws IOException {
             flush();
             int bodyCrc = (int) crc.getValue();
@@ -144,7 +148,7 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
                     ByteBuffer.allocate(FOOTER_BYTES).putInt(bodyCrc).putLong(clusterId);
             end.write(start.write(footer)).putLong(inSync.from()).putLong(inSync.until());
             out.write(footer.putInt(footerCrc(footer)).flip());
-            Path file = out.publish(String.format(Locale.ROOT, "%016d.inc", sequence));
+            Path file = out.publish(name(sequence));
             return new Increment(file, HEADER_BYTES + entryBytes, bodyCrc, clusterId, start, end, inSync);
         }
 

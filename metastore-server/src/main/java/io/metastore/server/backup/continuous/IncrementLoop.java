@@ -2,9 +2,9 @@ package io.metastore.server.backup.continuous;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -15,8 +15,6 @@ import org.slf4j.LoggerFactory;
 /** Writes the buffered entries as increments, and starts a new chain after any entry is lost. */
 final class IncrementLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(IncrementLoop.class);
-    /** Keeps each fsync short, because entries queue up meanwhile. */
-    private static final long MAX_INCREMENT_BYTES = 4 << 20;
 
     private final MemberDirectory directory;
     private final EntryBuffer buffer;
@@ -28,6 +26,7 @@ final class IncrementLoop implements Runnable {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicLong interruptions = new AtomicLong();
     private volatile @Nullable OpenChain chain;
+    private volatile boolean resuming = true;
     private volatile long restorableNanos = System.nanoTime();
 
     IncrementLoop(
@@ -52,6 +51,11 @@ final class IncrementLoop implements Runnable {
         return chain;
     }
 
+    /** Whether the previous chain may still be reopened. */
+    boolean isResuming() {
+        return resuming;
+    }
+
     long interruptions() {
         return interruptions.get();
     }
@@ -74,10 +78,19 @@ final class IncrementLoop implements Runnable {
     public void run() {
         Backoff backoff = new Backoff();
         try {
-            for (Position start = first; start != null; start = beginUnlessStopped()) {
+            Resumption resumption = Resumption.await(directory, clusterId, first, buffer, sync);
+            chain = resumption.chain();
+            resuming = false;
+            if (chain == null
+                    && stopped.getCount() == 0
+                    && buffer.lastIndex() == resumption.start().index()) {
+                return; // a failed start has nothing to add
+            }
+            for (Position start = resumption.start(); start != null; start = beginUnlessStopped()) {
                 String reason;
                 try {
-                    reason = write(open(start));
+                    OpenChain resumed = chain;
+                    reason = write(resumed == null ? open(start) : resumed);
                     if (stopped.getCount() == 0) {
                         return;
                     }
@@ -98,7 +111,7 @@ final class IncrementLoop implements Runnable {
     /** Holds the directory's lock, so that retention cannot take the new chain for an abandoned one. */
     private OpenChain open(Position start) throws IOException {
         synchronized (directory) {
-            OpenChain opened = new OpenChain(directory.createChain(clock.instant()), start);
+            OpenChain opened = new OpenChain(directory.createChain(clock.instant()), start, null);
             chain = opened;
             return opened;
         }
@@ -106,46 +119,60 @@ final class IncrementLoop implements Runnable {
 
     /** Returns the reason for the end of the chain. */
     private String write(OpenChain open) throws IOException, InterruptedException {
-        Increment previous = null;
-        long sequence = 0;
-        String endReason = null;
-        while (endReason == null) {
-            // The first increment is written at once, so that a snapshot is restorable as soon as it exists.
-            long deadline = System.nanoTime() + (previous == null ? 0 : interval.toNanos());
-            directory.requireSpace(MAX_INCREMENT_BYTES);
-            try (Increment.Writer out =
-                    new Increment.Writer(open.directory(), previous == null ? open.start() : previous.end())) {
-                SyncMonitor.Confirmation confirmed;
-                do {
-                    buffer.await(deadline);
-                    confirmed = sync.latest(); // before the entries, so that they include all that it confirms
-                    endReason = drainTo(out);
-                } while (endReason == null
-                        && out.entryBytes() < MAX_INCREMENT_BYTES
-                        && deadline - System.nanoTime() > 0);
-                // After the end of the chain, a confirmation may cover entries that were dropped.
-                InSync inSync = endReason == null ? confirmed.period() : InSync.NEVER;
-                if (previous != null && !Files.exists(previous.file())) {
-                    throw new NoSuchFileException(previous.file().toString());
-                }
-                if (previous == null || out.entryBytes() > 0 || !isReplaceable(previous, inSync)) {
-                    sequence++;
-                }
-                previous = out.publish(sequence, clusterId, inSync);
-                if (endReason == null && open.canRestore(previous.end())) {
-                    restorableNanos = confirmed.nanos();
-                }
+        Increment previous = open.resumedAfter();
+        // The first increment is written at once, so that a snapshot is restorable as soon as it exists.
+        long deadline = System.nanoTime();
+        while (true) {
+            buffer.await(deadline);
+            deadline = System.nanoTime() + interval.toNanos();
+            // Read before the entries, so that they include all that it confirms.
+            SyncMonitor.Confirmation confirmed = sync.latest();
+            EntryBuffer.Taken taken = buffer.take();
+            String endReason = taken.endReason();
+            // After the end of the chain, a confirmation may cover entries that were dropped.
+            previous = publish(open, previous, taken.entries(), endReason == null ? confirmed.period() : InSync.NEVER);
+            taken.entries().clear();
+            if (endReason != null) {
+                return endReason;
+            }
+            if (open.canRestore(previous.end())) {
+                restorableNanos = confirmed.nanos();
             }
         }
-        return endReason;
     }
 
-    private @Nullable String drainTo(Increment.Writer out) throws IOException {
-        EntryBuffer.Taken taken = buffer.take();
-        for (AppliedEntry entry : taken.entries()) {
-            out.append(entry);
+    /** Retries until the buffer overflows, the member stops or the chain's files are deleted. */
+    private Increment publish(OpenChain open, @Nullable Increment previous, List<AppliedEntry> entries, InSync inSync)
+            throws IOException, InterruptedException {
+        long next = previous == null ? 1 : previous.sequence() + 1;
+        if (Files.exists(open.directory().resolve(Increment.name(next)))) {
+            throw new IOException("another member with the same backup-id writes to " + open.directory());
         }
-        return taken.endReason();
+        long sequence = previous != null && entries.isEmpty() && isReplaceable(previous, inSync) ? next - 1 : next;
+        Backoff backoff = new Backoff();
+        while (true) {
+            if (directory.isDeleted(previous == null ? open.directory() : previous.file())
+                    || open.hasLostSnapshot(directory)) {
+                throw new IOException("files were deleted from " + open.directory());
+            }
+            try (Increment.Writer out =
+                    new Increment.Writer(open.directory(), previous == null ? open.start() : previous.end())) {
+                directory.requireSpace(EntryBuffer.INCREMENT_BYTES);
+                for (AppliedEntry entry : entries) {
+                    out.append(entry);
+                }
+                return out.publish(sequence, clusterId, inSync);
+            } catch (IOException failure) {
+                if (buffer.hasEnded()) {
+                    throw failure;
+                }
+                LOG.warn(
+                        "failed to write backup increment, retrying dir={} error={}",
+                        open.directory(),
+                        failure.toString());
+                var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
+            }
+        }
     }
 
     /** An idle member rewrites one empty increment instead of adding files. */

@@ -15,6 +15,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -43,7 +44,7 @@ final class MemberDirectory {
         String id = Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
         if (!id.matches("[0-9a-f]{16}")) {
             id = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
-            try (AtomicFile out = new AtomicFile(memberData)) {
+            try (AtomicFile out = new AtomicFile(memberData, ID_FILE)) {
                 out.write(StandardCharsets.ISO_8859_1.encode(id));
                 out.publish(ID_FILE);
             }
@@ -68,6 +69,13 @@ final class MemberDirectory {
         }
         requireSpace(0);
         return create(path.resolve(CHAIN_TIME.format(now)));
+    }
+
+    /** Whether a file is gone although its volume is mounted. */
+    boolean isDeleted(Path file) {
+        BooleanSupplier mounted = () -> Files.isDirectory(root.resolveSibling("."));
+        // The volume may come or go between the checks.
+        return mounted.getAsBoolean() && Files.notExists(file) && mounted.getAsBoolean();
     }
 
     List<Path> chains() throws IOException {

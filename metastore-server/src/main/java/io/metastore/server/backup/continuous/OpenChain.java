@@ -1,7 +1,5 @@
 package io.metastore.server.backup.continuous;
 
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -9,12 +7,14 @@ import org.jspecify.annotations.Nullable;
 final class OpenChain {
     private final Path directory;
     private final Position start;
+    private final @Nullable Increment resumedAfter;
     private volatile long firstSnapshotIndex = Long.MAX_VALUE;
     private volatile @Nullable Path latestSnapshot;
 
-    OpenChain(Path directory, Position start) {
+    OpenChain(Path directory, Position start, @Nullable Increment resumedAfter) {
         this.directory = directory;
         this.start = start;
+        this.resumedAfter = resumedAfter;
     }
 
     Path directory() {
@@ -25,21 +25,24 @@ final class OpenChain {
         return start;
     }
 
+    /** The last increment from before the restart; null for a new chain. */
+    @Nullable
+    Increment resumedAfter() {
+        return resumedAfter;
+    }
+
     synchronized void addSnapshot(Path file, long index) {
         latestSnapshot = file;
         firstSnapshotIndex = Math.min(firstSnapshotIndex, index);
     }
 
-    /**
-     * Whether the chain has a snapshot at or before the position.
-     *
-     * @throws NoSuchFileException if its latest snapshot has been removed
-     */
-    boolean canRestore(Position position) throws NoSuchFileException {
+    boolean hasLostSnapshot(MemberDirectory member) {
         Path snapshot = latestSnapshot;
-        if (snapshot != null && !Files.exists(snapshot) && snapshot.equals(latestSnapshot)) {
-            throw new NoSuchFileException(snapshot.toString());
-        }
+        return snapshot != null && member.isDeleted(snapshot) && snapshot.equals(latestSnapshot);
+    }
+
+    /** Whether the chain has a snapshot at or before the position. */
+    boolean canRestore(Position position) {
         return firstSnapshotIndex <= position.index();
     }
 }

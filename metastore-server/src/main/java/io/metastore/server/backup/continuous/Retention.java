@@ -4,7 +4,6 @@ import com.google.common.collect.Lists;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.files.FileTrees;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,11 +50,7 @@ final class Retention {
             FileTrees.delete(chain);
             return false;
         }
-        for (Path file : files) {
-            if (file.toString().endsWith(AtomicFile.TEMPORARY)) {
-                Files.deleteIfExists(file);
-            }
-        }
+        AtomicFile.deletePartial(files);
         return true;
     }
 

@@ -39,7 +39,7 @@ final class SnapshotCopy implements AutoCloseable {
     }
 
     Path write(Path directory, String name, LongConsumer progress) throws IOException {
-        try (AtomicFile out = new AtomicFile(directory)) {
+        try (AtomicFile out = new AtomicFile(directory, "snapshot")) {
             Hasher sha256 = Hashing.sha256().newHasher();
             byte[] chunk = new byte[CHUNK_BYTES];
             long written = 0;

@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.server.backup.Progress;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
@@ -40,8 +41,7 @@ final class SnapshotLoop implements Runnable {
         this.state = state;
         this.increments = increments;
         this.clock = clock;
-        // Taken before Raft replays its log, so that the chain includes the entries that a crash kept from the last
-        // one.
+        // Taken before Raft replays its log, so that a new chain includes the replayed entries.
         this.copy = new SnapshotCopy(state);
     }
 
@@ -70,15 +70,48 @@ final class SnapshotLoop implements Runnable {
             if (chain != null
                     && state.appliedIndex() >= chain.start().index()
                     && (!chain.directory().equals(served) || now - snapshotDue >= 0)) {
+                boolean resumed =
+                        chain.resumedAfter() != null && !chain.directory().equals(served);
                 served = chain.directory();
-                long pause = snapshot(chain) ? config.snapshotInterval().toNanos() : backoff.nextNanos();
+                long pause = resumed && !stopping ? reuseSnapshot(chain) : 0;
+                if (resumed && stopped.getCount() == 0) {
+                    return;
+                }
+                if (pause <= 0) {
+                    pause = snapshot(chain) ? config.snapshotInterval().toNanos() : backoff.nextNanos();
+                }
                 snapshotDue = System.nanoTime() + pause;
                 retentionDue = now;
             }
-            if (!stopping && now - retentionDue >= 0) {
+            if (stopped.getCount() > 0 && !increments.isResuming() && now - retentionDue >= 0) {
                 prune();
                 retentionDue = System.nanoTime() + RETENTION_NANOS;
             }
+        }
+    }
+
+    /** Verifies a resumed chain from its latest snapshot on. Returns the nanoseconds until the next one is due. */
+    private long reuseSnapshot(OpenChain chain) {
+        releaseIfStalled(Duration.ZERO);
+        copy = null;
+        try {
+            Span span = Chain.read(chain.directory()).spans().stream()
+                    .filter(each -> each.last().index() >= chain.start().index())
+                    .reduce((earlier, later) -> later)
+                    .orElseThrow(() -> new IOException("files are corrupt or missing"));
+            FullSnapshot base = span.baseOf(span.last());
+            base.verify(Progress.none());
+            for (Increment increment : span.incrementsFrom(base.index())) {
+                increment.verify();
+            }
+            chain.addSnapshot(base.file(), base.index());
+            LOG.info("resumed backup snapshot={}", base.file());
+            return config.snapshotInterval()
+                    .minusMillis(Math.max(0, clock.millis() - base.millis()))
+                    .toNanos();
+        } catch (IOException | RuntimeException failure) {
+            LOG.warn("resumed backup needs a new snapshot dir={} error={}", chain.directory(), failure.toString());
+            return 0;
         }
     }
 

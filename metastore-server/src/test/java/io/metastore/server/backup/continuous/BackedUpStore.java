@@ -2,6 +2,7 @@ package io.metastore.server.backup.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.config.BackupConfig;
@@ -20,8 +21,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A state machine with a continuous backup, a manual clock and no Raft. */
@@ -33,16 +37,53 @@ final class BackedUpStore implements AutoCloseable {
     final KvEngine engine = new MemoryEngine();
     final StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
     final MemberDirectory directory;
-    final ContinuousBackup backup;
+    private final BackupConfig config;
+    private final Path data;
+    private final List<Thread> threads = new ArrayList<>();
+    ContinuousBackup backup;
     private long sequence;
 
     /** @param history stores with the same value apply the same entries */
     BackedUpStore(Path root, Path scratch, long history) throws IOException {
+        this(history, root, Files.createTempDirectory(scratch, "data"));
+    }
+
+    private BackedUpStore(long history, Path root, Path data) throws IOException {
+        this.data = data;
         sequence = history << 32;
-        directory = new MemberDirectory(root, "m/1", Files.createTempDirectory(scratch, "data"), SpaceGuard.of());
-        BackupConfig config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
+        directory = new MemberDirectory(root, "m/1", data, SpaceGuard.of());
+        config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
+        startBackup();
+    }
+
+    void startBackup() {
+        ThreadFactory factory = task -> {
+            Thread thread = new Thread(task);
+            threads.add(thread);
+            return thread;
+        };
         backup = new ContinuousBackup(
-                config, directory, state, 1, 1 << 20, Thread::new, () -> Instant.ofEpochMilli(millis.get()));
+                config, directory, state, 1, 1 << 20, factory, () -> Instant.ofEpochMilli(millis.get()));
+    }
+
+    /** Unlike a member, waits for the threads however slow the disk is. */
+    void stopBackup() {
+        backup.close();
+        threads.forEach(Uninterruptibles::joinUninterruptibly);
+    }
+
+    /** Returns the same member after a crash that lost all of its unflushed state. */
+    BackedUpStore crash(long history) throws IOException {
+        close();
+        BackedUpStore restarted = new BackedUpStore(history, config.directory(), data);
+        restarted.millis.set(millis.get());
+        return restarted;
+    }
+
+    void awaitWriterIn(String... methods) {
+        Eventually.await(BOUND, () -> "a writer in " + List.of(methods), () -> threads.stream()
+                .map(thread -> Arrays.toString(thread.getStackTrace()))
+                .anyMatch(stack -> Arrays.stream(methods).allMatch(stack::contains)));
     }
 
     /** Applies one entry, a second after the previous one. */
@@ -102,7 +143,7 @@ final class BackedUpStore implements AutoCloseable {
 
     @Override
     public void close() {
-        backup.close();
+        stopBackup();
         state.close();
         engine.close();
     }

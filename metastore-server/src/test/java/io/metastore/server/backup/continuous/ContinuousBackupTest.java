@@ -25,12 +25,14 @@ import io.metastore.storage.state.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -194,7 +196,7 @@ class ContinuousBackupTest {
         Path old = store.chain();
         store.backup.listener().stateReplaced();
         store.putEach("b");
-        store.backup.close();
+        store.stopBackup();
         Path partial = Files.createFile(old.resolve("partial-1.tmp"));
         Path snapshot =
                 Chain.read(store.chain()).spans().get(0).snapshots().get(0).file();
@@ -211,19 +213,140 @@ class ContinuousBackupTest {
     }
 
     @Test
-    void resumesWhenAnUnmountedVolumeReturns() throws IOException {
+    void losesNothingWhileAVolumeIsUnmounted() throws IOException {
+        unmountAndWrite();
+        Files.move(scratch.resolve("unmounted"), scratch.resolve("volume"));
+        store.putEach("c");
+
+        assertThat(snapshots()).hasSize(1);
+        assertThat(restored(2)).contains("1 keys");
+    }
+
+    @Test
+    void startsANewChainOnAnEmptyVolume() throws IOException {
         Metrics metrics = new Metrics();
         store.backup.bindTo(metrics);
-        Path volume = scratch.resolve("volume");
-        Files.move(volume, scratch.resolve("unmounted"));
-        store.apply(put("a", 0));
-        Eventually.await(
-                BackedUpStore.BOUND, metrics::text, () -> metrics.text().matches("(?s).*interruptions_total [2-9].*"));
-        assertThat(volume).doesNotExist();
+        unmountAndWrite();
+        Files.createDirectory(scratch.resolve("volume"));
+        store.putEach("c");
 
-        Files.createDirectory(volume);
+        assertThat(metrics.text()).contains("interruptions_total 1");
+        assertThat(restored(4)).contains("3 keys");
+    }
+
+    private void unmountAndWrite() throws IOException {
+        Files.move(scratch.resolve("volume"), scratch.resolve("unmounted"));
+        store.apply(put("a", 0), put("b", 0));
+        store.awaitWriterIn("IncrementLoop.publish", "CountDownLatch.await");
+    }
+
+    @Test
+    void restartsAndCrashesAddNoSnapshot() throws IOException {
+        store.putEach("a");
+        store.stopBackup();
+        Path partial = Files.createFile(store.chain().resolve("partial-1.tmp"));
+        store.startBackup();
         store.putEach("b");
-        assertThat(restored(3)).contains("2 keys");
+        store = store.crash(1);
+        store.apply(put("a", 0));
+        store.apply(put("b", 0));
+        store.putEach("c");
+
+        assertThat(snapshots()).hasSize(1);
+        assertThat(partial).doesNotExist();
+        assertThat(run("verify").exitCode()).isZero();
+        assertThat(restored(4)).contains("3 keys");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "2", "3"})
+    void rolledBackMemberStartsANewChain(int entries) throws IOException {
+        store.putEach("a", "b");
+        store = store.crash(2);
+        for (int i = 0; i < entries; i++) {
+            store.apply(put("x", 0));
+        }
+        store.awaitBackup();
+
+        assertThat(store.directory.chains()).hasSize(2);
+        root = store.chain();
+        assertThat(restored(entries + 1)).contains("1 keys");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"snapshot", "increment", "age"})
+    void restartReplacesACorruptOrOldBase(String fault) throws IOException {
+        store.putEach("a", "b");
+        store.stopBackup();
+        switch (fault) {
+            case "snapshot" -> flip(snapshots().get(0), 9000);
+            case "increment" -> flip(store.incrementOf(2), 60);
+            default -> store.millis.addAndGet(Duration.ofDays(1).toMillis());
+        }
+        store.startBackup();
+        Eventually.await(
+                BackedUpStore.BOUND,
+                () -> "a second snapshot",
+                () -> snapshots().size() == 2);
+        store.putEach("c");
+        assertThat(restored(4)).contains("3 keys");
+    }
+
+    @Test
+    void leavesAChainThatAnotherWriterExtends() throws IOException {
+        store.putEach("a");
+        Path last = store.incrementOf(2);
+        Path foreign = Files.createFile(
+                last.resolveSibling(Increment.name(Increment.open(last).sequence() + 4)));
+        store.putEach("b", "c", "d", "e");
+
+        assertThat(foreign).isEmptyFile();
+        assertThat(store.directory.chains()).hasSize(2);
+    }
+
+    @Test
+    void verifyFailsOnAGapInOneMembersBackup() throws IOException {
+        store.putEach("a");
+        Path old = store.chain();
+        store.stopBackup();
+        store.apply(put("b", 0), put("c", 0), put("d", 0));
+        store.startBackup();
+        store.awaitBackup();
+        store.stopBackup();
+
+        Run verify = run("verify");
+        assertThat(verify.exitCode()).isEqualTo(1);
+        assertThat(verify.output()).contains("revisions 3 to 4; the last restorable revision before them is 2");
+
+        Files.move(old, Files.createDirectory(root.resolve("replaced")).resolve("chain"));
+        assertThat(run("verify").exitCode()).isZero();
+    }
+
+    /** Never regenerate the sample: later releases must restore these bytes. */
+    @Test
+    void restoresTheSampleOfFormat1() throws IOException {
+        root = Path.of("src/test/resources/backup-format-1");
+
+        assertThat(run("verify").output()).contains("All files are intact; the last restorable revision is 5");
+        assertThat(restored(2)).isEqualTo("revision 2, 1 keys, leases [1, 2], users [], roles [r]");
+        assertThat(restored(4)).isEqualTo("revision 4, 1 keys, leases [2], users [u], roles [r]");
+        assertThat(restored(
+                        new Target.AtTime(Instant.parse("2026-01-01T00:00:01Z").toEpochMilli())))
+                .isEqualTo("revision 1, 0 keys, leases [], users [], roles []");
+    }
+
+    private List<Path> snapshots() {
+        try {
+            List<Path> files = new ArrayList<>();
+            for (Path chain : store.directory.chains()) {
+                files.addAll(Chain.list(chain));
+            }
+            return files.stream()
+                    .filter(file -> FullSnapshot.of(file).isPresent())
+                    .toList();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     @Test
@@ -231,10 +354,7 @@ class ContinuousBackupTest {
         synchronized (store.directory) { // hangs the creation of the next chain
             store.backup.listener().stateReplaced();
             long hung = System.nanoTime();
-            Eventually.await(
-                    BackedUpStore.BOUND, () -> "a blocked writer", () -> Thread.getAllStackTraces().values().stream()
-                            .anyMatch(stack ->
-                                    stack.length > 0 && stack[0].toString().contains("IncrementLoop.open")));
+            store.awaitWriterIn("IncrementLoop.open");
             for (int i = 0; i < 30; i++) {
                 store.apply(put("k".repeat(100_000), 0));
                 store.backup.tick(() -> CompletableFuture.completedFuture(null));
@@ -273,7 +393,7 @@ class ContinuousBackupTest {
         for (int i = 0; i < 10; i++) {
             store.awaitBackup();
         }
-        store.backup.close();
+        store.stopBackup();
         assertThat(Chain.list(store.chain())).hasSizeLessThan(7);
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.toList()) {

@@ -137,16 +137,17 @@ public final class TransportRpcClient implements RpcClient {
                 timeoutMillis = heartbeatTimeoutMillis;
             }
         } else if (request instanceof InstallSnapshotRequest install) {
-            CompletableFuture<Void> refreshed =
-                    Objects.requireNonNull(refresh, "not initialized").refresh();
+            var refreshed = Objects.requireNonNull(refresh, "not initialized").refresh();
             seen.snapshotSending(member);
-            if (!refreshed.isDone()) {
-                var unused = refreshed.thenRunAsync(
-                        () -> {
-                            callback.complete(rejectionOf(install), null);
-                            seen.snapshotSent(member);
-                        },
-                        callback.executor());
+            if (refreshed.isPresent()) {
+                var unused = refreshed
+                        .get()
+                        .thenRunAsync(
+                                () -> {
+                                    callback.complete(rejectionOf(install), null);
+                                    seen.snapshotSent(member);
+                                },
+                                callback.executor());
                 return;
             }
         }

@@ -1,5 +1,6 @@
 package io.metastore.raft.internal.workaround;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -30,9 +31,12 @@ public final class SnapshotRefresh {
         this.notBeforeNanos = nanoTime.getAsLong();
     }
 
-    /** Completes when the latest snapshot may be sent, also if it could not be replaced. */
-    public synchronized CompletableFuture<Void> refresh() {
-        if (latest.isDone() && nanoTime.getAsLong() - notBeforeNanos >= 0 && outdated.getAsBoolean()) {
+    /** Empty if the current snapshot may be sent. Otherwise completes when it has been replaced, or could not be. */
+    public synchronized Optional<CompletableFuture<Void>> refresh() {
+        if (latest.isDone()) {
+            if (nanoTime.getAsLong() - notBeforeNanos < 0 || !outdated.getAsBoolean()) {
+                return Optional.empty();
+            }
             latest = takeSnapshot
                     .get()
                     .copy()
@@ -42,6 +46,6 @@ public final class SnapshotRefresh {
                         return null;
                     });
         }
-        return latest;
+        return Optional.of(latest);
     }
 }

@@ -15,24 +15,33 @@ class SnapshotRefreshTest {
     @Test
     void aRecentSnapshotIsSentAtOnce() {
         outdated = false;
-        assertThat(refresh.refresh()).isCompleted();
+        assertThat(refresh.refresh()).isEmpty();
+    }
+
+    @Test
+    void theOldSnapshotIsNotSentIfItsReplacementCompletesAtOnce() {
+        snapshot.complete(null);
+        assertThat(refresh.refresh().orElseThrow()).isCompleted();
+        assertThat(refresh.refresh()).isEmpty();
     }
 
     @Test
     void aSlowSnapshotIsSentEvenIfItIsAlreadyOutdated() {
-        assertThat(refresh.refresh()).isNotDone().isSameAs(refresh.refresh());
+        assertThat(refresh.refresh().orElseThrow())
+                .isNotDone()
+                .isSameAs(refresh.refresh().orElseThrow());
         now += Duration.ofMinutes(1).toNanos();
         snapshot.complete(null);
         snapshot = new CompletableFuture<>();
-        assertThat(refresh.refresh()).isCompleted();
+        assertThat(refresh.refresh()).isEmpty();
 
         now += Duration.ofMinutes(1).toNanos();
-        assertThat(refresh.refresh()).isNotDone();
+        assertThat(refresh.refresh().orElseThrow()).isNotDone();
     }
 
     @Test
     void theOldSnapshotIsSentIfNoNewOneCanBeTaken() {
-        CompletableFuture<Void> refreshed = refresh.refresh();
+        CompletableFuture<Void> refreshed = refresh.refresh().orElseThrow();
         snapshot.completeExceptionally(new IllegalStateException("busy"));
         assertThat(refreshed).isCompleted();
     }

@@ -1,6 +1,7 @@
 package io.metastore.server.compaction;
 
 import io.metastore.raft.RaftNode;
+import io.metastore.storage.state.DiskSpaceException;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,10 +30,23 @@ public final class Defragmenter implements SpaceReclaimer.Store {
         this.proposeEmptyEntry = proposeEmptyEntry;
     }
 
-    /** Frees as much space as possible, and resets the size that counts against the quota. */
+    /**
+     * Frees as much space as possible, and resets the size that counts against the quota.
+     *
+     * @throws DiskSpaceException if only the quota, the old snapshot and the log could be freed
+     */
     public void defragment() throws IOException, InterruptedException {
         raft.truncateLog(); // rewriting files needs free space
-        state.defragment();
+        try {
+            state.defragment();
+        } catch (DiskSpaceException full) {
+            freeRaftFiles();
+            state.defragment();
+        }
+        freeRaftFiles();
+    }
+
+    private void freeRaftFiles() throws IOException, InterruptedException {
         replaceSnapshot();
         raft.truncateLog();
     }

@@ -30,8 +30,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The replicated state machine. Each batch of commands becomes one engine write and is then
@@ -42,7 +40,6 @@ import org.slf4j.LoggerFactory;
  * the member. Any thread may read.
  */
 public final class StateMachine implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(StateMachine.class);
     private static final long REWRITE_MARGIN_BYTES = 256L << 20;
 
     private static final int LARGE_BATCH_BYTES = 1 << 20;
@@ -244,8 +241,9 @@ public final class StateMachine implements AutoCloseable {
     }
 
     /**
-     * Reclaims the space freed by compaction. Slow and blocking. If the disk has no space for a copy of the live data, it
-     * only frees the quota.
+     * Reclaims the space freed by compaction. Slow and blocking.
+     *
+     * @throws DiskSpaceException if the disk has no space for a copy of the live data; the quota is still freed
      */
     public void defragment() {
         long start = System.nanoTime();
@@ -253,13 +251,8 @@ public final class StateMachine implements AutoCloseable {
         try {
             store.defragment();
             // The margin is smaller than in compactFiles, because this is how an operator recovers from a full disk.
-            long needed = Math.min(2 * dbSizeInUse(), engine.compactionBytes()) * 5 / 4;
-            long free = freeBytes();
-            if (free < needed) {
-                LOG.warn("not enough disk space to rewrite the state neededBytes={} freeBytes={}", needed, free);
-            } else {
-                engine.compact();
-            }
+            requireFreeSpace(Math.min(2 * dbSizeInUse(), engine.compactionBytes()) * 5 / 4);
+            engine.compact();
         } finally {
             defragmentations.decrementAndGet();
         }
@@ -268,17 +261,17 @@ public final class StateMachine implements AutoCloseable {
 
     /** Like {@link #defragment}, but leaves {@link #dbSize} and the defragmentation metrics unchanged. */
     public void compactFiles() {
-        // The Raft snapshot keeps the old files, and a compaction that fills the disk stops the member.
-        long needed = 2 * dbSizeInUse() + REWRITE_MARGIN_BYTES;
-        if (freeBytes() < needed) {
-            throw new IllegalStateException("rewriting the state needs " + needed + " bytes of free disk space");
-        }
+        requireFreeSpace(2 * dbSizeInUse() + REWRITE_MARGIN_BYTES);
         engine.compact();
     }
 
-    private long freeBytes() {
+    private void requireFreeSpace(long neededBytes) {
+        // The Raft snapshot keeps the old files, and a compaction that fills the disk stops the member.
         Path directory = engine.directory();
-        return directory == null ? Long.MAX_VALUE : directory.toFile().getUsableSpace();
+        long freeBytes = directory == null ? Long.MAX_VALUE : directory.toFile().getUsableSpace();
+        if (freeBytes < neededBytes) {
+            throw new DiskSpaceException(neededBytes, freeBytes);
+        }
     }
 
     /** The total size of the engine's files; empty for the in-memory engine. */

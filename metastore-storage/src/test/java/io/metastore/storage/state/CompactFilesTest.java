@@ -32,11 +32,11 @@ class CompactFilesTest {
     }
 
     @Test
-    void defragmentationSkipsTheRewriteOnAFullDisk(@TempDir Path directory) {
+    void defragmentationFailsWithoutRewritingOnAFullDisk(@TempDir Path directory) {
         try (KvEngine engine = observed(RocksEngine.open(directory, EngineConfig.DEFAULT));
                 StateMachine state = StateMachine.open(engine, MvccConfig.forHeap(64 << 20))) {
             engineDirectory = directory.resolve("missing");
-            state.defragment();
+            assertThatThrownBy(state::defragment).isInstanceOf(DiskSpaceException.class);
             assertThat(rewrites).isZero();
 
             engineDirectory = directory;

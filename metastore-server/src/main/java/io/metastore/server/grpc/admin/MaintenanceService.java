@@ -42,6 +42,7 @@ import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.mvcc.KvHash;
 import io.metastore.storage.state.Command;
+import io.metastore.storage.state.DiskSpaceException;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
@@ -207,6 +208,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                 new Defragmenter(state, raft, proposer::submitNothing).defragment();
                 client.onNext(DefragmentResponse.getDefaultInstance());
                 client.onCompleted();
+            } catch (DiskSpaceException full) {
+                client.onError(Status.RESOURCE_EXHAUSTED
+                        .withDescription(full.getMessage())
+                        .asRuntimeException());
             } catch (IOException failure) {
                 client.onError(
                         Status.UNAVAILABLE.withDescription(failure.getMessage()).asRuntimeException());

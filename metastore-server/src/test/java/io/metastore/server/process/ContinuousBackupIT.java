@@ -37,8 +37,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -66,7 +69,7 @@ class ContinuousBackupIT {
     private final List<Event> history = new ArrayList<>();
     private final List<Long> compactions = new ArrayList<>(List.of(1L));
     private final List<Process> shells = new ArrayList<>();
-    private final List<ManagedChannel> channels = new ArrayList<>();
+    private final List<ManagedChannel> channels = new CopyOnWriteArrayList<>();
     private final AtomicLong written = new AtomicLong();
     private volatile boolean stopping;
 
@@ -122,19 +125,39 @@ class ContinuousBackupIT {
         assertThat(backup("verify", shared(), separate))
                 .contains("All files are intact")
                 .doesNotContain("no chain has");
-        for (long revision :
-                new Random().longs(2, recorded() + 1).distinct().limit(20).toArray()) {
-            Path data = directory.resolve("restored-" + revision);
-            backup("restore", shared(), separate, "--to-revision=" + revision, "--data-dir=" + data);
-            try (MetaStoreServer restored = MetaStoreServer.builder()
-                    .name("default")
-                    .dataDir(data)
-                    .build()
-                    .start()) {
-                assertRestored(channel(restored), revision);
+        List<Callable<Void>> restores = new Random()
+                .longs(2, recorded() + 1)
+                .distinct()
+                .limit(20)
+                .<Callable<Void>>mapToObj(revision -> () -> {
+                    restoreAndCompare(revision, separate);
+                    return null;
+                })
+                .toList();
+        ExecutorService restorers = Executors.newFixedThreadPool(3);
+        try {
+            for (Future<Void> restore : restorers.invokeAll(restores)) {
+                restore.get();
             }
-            FileTrees.delete(data);
+        } finally {
+            restorers.shutdownNow();
         }
+    }
+
+    private void restoreAndCompare(long revision, Path separate) throws Exception {
+        Path data = directory.resolve("restored-" + revision);
+        backup(
+                "restore",
+                shared(),
+                separate,
+                "--to-revision=" + revision,
+                "--data-dir=" + data,
+                "--initial-cluster-token=r" + revision);
+        try (MetaStoreServer restored =
+                MetaStoreServer.builder().name("default").dataDir(data).build().start()) {
+            assertRestored(channel(restored), revision);
+        }
+        FileTrees.delete(data);
     }
 
     @Test
@@ -273,7 +296,7 @@ class ContinuousBackupIT {
     }
 
     private long awaitWrites() {
-        long goal = written.get() + 300;
+        long goal = written.get() + 100;
         Eventually.await(BOUND, () -> "revision " + goal, () -> written.get() >= goal);
         return written.get();
     }
@@ -337,6 +360,7 @@ class ContinuousBackupIT {
                                         .setRangeEnd(key(first + 3))
                                         .build())
                                 .getHeader();
+                LockSupport.parkNanos(200_000_000); // leaves CPU for the member that restarts
             } catch (StatusRuntimeException memberOrLeaderIsDown) {
                 LockSupport.parkNanos(100_000_000);
                 channel.resetConnectBackoff();

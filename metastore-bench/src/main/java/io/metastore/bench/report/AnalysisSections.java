@@ -61,7 +61,7 @@ final class AnalysisSections {
         List<String> lines = new ArrayList<>();
         lines.add(String.format(
                 Locale.ROOT,
-                "%d of %d rows, the farthest first: %s",
+                "%d of %d rows, largest difference first: %s",
                 chosen.size(),
                 all.size(),
                 String.join(
@@ -160,8 +160,8 @@ final class AnalysisSections {
         return """
                 ## Resource Utilization
 
-                Of the two servers that all rows but the restart were measured on, one after the other; a JVM's resident memory
-                follows its heap settings, and stays when it is no longer needed.
+                These figures cover the two single-member servers over the whole run. MetaStore's resident memory
+                grows under load and shrinks only when the member is idle.
 
                 ### Memory Usage
                 - Initial memory, MiB: %s
@@ -172,7 +172,7 @@ final class AnalysisSections {
                 ### CPU Usage
                 - Average CPU: %s
                 - Peak CPU: %s
-                - CPU distribution: server CPU per operation stands in each table; over the whole run %s
+                - CPU distribution: server CPU per operation is in each table; over the whole run %s
 
                 ### Disk I/O
                 - Write throughput, MiB/s under sustained load: %s

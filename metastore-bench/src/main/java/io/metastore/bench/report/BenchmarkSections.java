@@ -60,8 +60,8 @@ final class BenchmarkSections {
         return """
                 ### Core Operations (Sequential)
 
-                One worker on one connection, the next operation when the last has ended. Throughput is what follows from the mean.
-                A range reads 100 keys; TXN creates an absent key; WATCH is from a put to its event, by a watch that stays; LEASE
+                One worker on one connection, in a closed loop. Throughput is derived from the mean latency.
+                A range reads 100 keys; TXN creates an absent key; WATCH is from a put to its event, on an open watch; LEASE
                 is a grant, a put under it and a revocation, and DELETE's server CPU includes the put before it. Memory is what
                 client and server together allocate in one JVM, by JMH's GC profiler.
 
@@ -127,7 +127,7 @@ final class BenchmarkSections {
             rows.add(curveRow(recording, title, PUT_AND_GET, "-clients-" + clients));
             others.add(curveRow(recording, title, TXN_AND_LEASE, "-clients-" + clients));
         }
-        return "### Clients\n\nEach with one operation under way; a connection each, up to 50. Values of 256 bytes; puts of up to 100,000 keys, gets of 1,000.\n\n"
+        return "### Clients\n\nEach client has one operation in flight; a connection each, up to 50. Values of 256 bytes; puts of up to 100,000 keys, gets of 1,000.\n\n"
                 + Markdown.table(curveColumns("Clients", PUT_AND_GET), rows)
                 + "\nA transaction creates an absent key; a lease is granted, gets a key, and is revoked: three calls.\n\n"
                 + Markdown.table(curveColumns("Clients", TXN_AND_LEASE), others)

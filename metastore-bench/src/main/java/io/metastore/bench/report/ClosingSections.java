@@ -24,13 +24,13 @@ final class ClosingSections {
 
                 ### Test Commands
 
-                **All of it:**
+                **The whole report:**
                 ```bash
                 mvn -q -DskipTests package
                 metastore-bench/bin/metastore-bench report%s --etcd /path/to/etcd
                 ```
 
-                **Written again from the figures, without measuring:**
+                **Rendered from the recorded figures, without measuring:**
                 ```bash
                 metastore-bench/bin/metastore-bench report --from docs/performance-report/figures.json.gz
                 ```
@@ -67,15 +67,15 @@ final class ClosingSections {
 
                 1. **Hardware Sizing**
                    - %s
-                   - A write waits for a flush of the disk: the disk of these figures is %s; on a slower one few clients get lower rates
+                   - A write waits for an fsync: the disk of these figures is %s; on a slower one few clients get lower rates
                    - Members of one cluster hold the same data: more members make it safer, not faster
                    - **Recommended**: three members, each with a disk of its own
 
                 2. **Performance Tuning**
                    - Give clients several connections: one connection is served by one event loop
-                   - Send independent writes at the same time: they share one flush
+                   - Send independent writes at the same time: they share one fsync
                    - Compact (`--auto-compaction-retention`) as with etcd; only a defragmentation frees quota, and it does not block requests
-                   - Serializable reads spare the check of leadership where stale data will do
+                   - Serializable reads skip the quorum check, where stale data is acceptable
 
                 3. **Monitoring**
                    - Alert on P99 and on rates measured on your own hardware, not on those of this report
@@ -85,7 +85,7 @@ final class ClosingSections {
 
                 The rows that are farthest behind are listed under *Areas for Optimization*. Beyond those:
 
-                1. **Few clients**: time is spent in thread wake-ups and in the flush
+                1. **Few clients**: time is spent in thread wake-ups and in fsync
                 2. **Large values**: the path of a value goes through the log and the engine, each of which copies it
                 3. **Keys beyond the caches**: a read is then a look-up in RocksDB (`docs/benchmarks.md`)
 
@@ -97,7 +97,7 @@ final class ClosingSections {
         Optional<Double> put = recording.median("put-clients-256", Recording.OURS, Figure.PER_SECOND);
         Optional<Double> cpu = recording.median("put-clients-256", Recording.OURS, Figure.SERVER_CPU_MICROS);
         return put.isPresent() && cpu.isPresent()
-                ? "256 clients put %s times a second here, for %s µs of server CPU each, with the client on the same cores"
+                ? "256 clients put %s times per second here, for %s µs of server CPU each, with the client on the same cores"
                         .formatted(Numbers.text(put.get()), Numbers.text(cpu.get()))
                 : "Not measured in this run: puts of 256 clients";
     }
@@ -107,14 +107,14 @@ final class ClosingSections {
                 ## What These Figures Do Not Show
 
                 - **A network.** Client and server talk over loopback, share the machine's cores, and take them from each other.
-                - **A cluster as it is used.** One member, but for one table; and there three share the cores of one machine.
+                - **A production cluster.** Most rows use one member; in the others, three share the cores of one machine.
                 - **TLS, authentication, authorization**: off in all rows.
                 - **Much data.** Keys fit into memory; see the curves in `docs/benchmarks.md` for what growth does.
                 - **Long runs**, unless the profile is `full`: short windows hide compaction of the engine and slow leaks.
                 - **Your clients.** The load client is far cheaper than gRPC's; a real one takes more CPU, and dilutes a ratio, as the rows through jetcd show.
-                - **Your disk.** Rates at few clients follow the time of a flush; caches of virtual disks make it short.
-                - **Equal content.** In rows that end by time the faster server has stored more when the next round begins.
-                - **What was published then on this machine.** Those figures come from another processor, disk and system.
+                - **Your disk.** With few clients, throughput follows fsync latency, which is low on cached virtual disks.
+                - **Equal content.** In timed rows the faster server has stored more when the next round begins.
+                - **The Go project on this machine.** Its figures come from another processor, disk and system.
 
                 ---
                 """;
@@ -135,12 +135,12 @@ final class ClosingSections {
                 """
                 ## Conclusion
 
-                - Rows in which MetaStore did more operations a second than etcd: %s
+                - Rows in which MetaStore did more operations per second than etcd: %s
                 - Rows in which its P99 was lower: %s
                 - Rows that failed on MetaStore: %d
-                %s- Against what was published of MetaStore in Go: see the summary's last column
+                %s- Against the published figures of MetaStore in Go: see the summary's last column
 
-                Whether that is enough for a purpose, its own workload on its own hardware has to say.
+                Measure your own workload on your own hardware before you size a cluster.
 
                 ---
                 """,

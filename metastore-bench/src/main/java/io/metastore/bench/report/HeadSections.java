@@ -53,9 +53,9 @@ final class HeadSections {
         return """
                 ## Executive Summary
 
-                This report holds what was measured of MetaStore, and of real etcd beside it where there was one:
+                This report measures MetaStore, beside etcd if it was available:
                 - **Large-scale load testing** with 50 and 100 concurrent clients
-                - **Sustained load testing**, as fast as it goes and at a fixed rate
+                - **Sustained load testing**, at full speed and at a fixed rate
                 - **Mixed workload testing** in three mixtures
                 - **Watch scalability** up to 10,000 concurrent watchers
                 - **Transaction throughput**, compaction and restart
@@ -64,9 +64,9 @@ final class HeadSections {
                 %s
                 **Key Finding**: %s
 
-                Both servers flush every write to disk before they acknowledge it. A figure is the median of its rounds, with the
-                least and the greatest in brackets; a ratio is that of rounds which followed each other. What was published of
-                the earlier MetaStore (Go, axfor/MetaStore) was measured on another machine: it stands beside ours for orientation.
+                Both servers fsync every write before they acknowledge it. A figure is the median of its rounds, with the
+                minimum and maximum in brackets; a ratio compares consecutive rounds. The published figures of
+                the earlier MetaStore (Go, axfor/MetaStore) come from another machine and are for orientation only.
 
                 ---
                 """.formatted(
@@ -92,7 +92,7 @@ final class HeadSections {
         Spread spread = Spread.of(ratios);
         return String.format(
                 Locale.ROOT,
-                "over %d rows MetaStore did between %s and %s times as many operations a second as etcd, in the middle %s times; it was ahead in %d of them.",
+                "over %d rows MetaStore did between %s and %s times as many operations per second as etcd, with a median of %s times; it was ahead in %d of them.",
                 ratios.size(),
                 Numbers.text(spread.least()),
                 Numbers.text(spread.most()),
@@ -109,15 +109,15 @@ final class HeadSections {
                 - **Disk**: %s
                 - **MetaStore**: %s; %s
                 - **etcd**: %s
-                - **Storage Engine**: RocksDB with Raft consensus (an own append-only log, one fdatasync for all entries that wait)
-                - **Test Mode**: on disk, every acknowledged write flushed, in both servers
+                - **Storage Engine**: RocksDB with Raft consensus (an append-only log with group commit)
+                - **Test Mode**: on disk, every acknowledged write fsynced, in both servers
 
                 ### Configuration
                 - **Raft Configuration**: single-node cluster, a fresh data directory for the run
                 - **Command, MetaStore**: `%s`, etcd's flags for name, directories and URLs, `--quota-backend-bytes` of 16 GiB
                 - **Command, etcd**: `%s`, the same flags
-                - **Client**: one process beside the server, one event loop, its own HTTP/2, but for the rows through jetcd; how many connections says each command
-                - **Turns**: the server that is not measured is stopped (SIGSTOP), so that its background work does not disturb
+                - **Client**: one process beside the server, one event loop, its own HTTP/2, except in the jetcd rows; each command gives its connection count
+                - **Alternation**: the server that is not measured is stopped (SIGSTOP), so that its background work does not affect the other
 
                 ---
                 """.formatted(
@@ -137,7 +137,7 @@ final class HeadSections {
                 ### Test Types
 
                 1. **Load Testing**
-                   - Workers in a closed loop: one operation under way each, the next when it has ended
+                   - Workers in a closed loop: one operation in flight each
                    - Measures throughput, latency (mean, P50, P99, P99.9) and errors; a wrong value read is an error
 
                 2. **Sustained Load Testing**
@@ -146,17 +146,17 @@ final class HeadSections {
 
                 3. **Mixed Workload Testing**
                    - 40%% PUT, 40%% GET, 10%% RANGE, 10%% DELETE, by workers (`exact`, `capped`) or drawn by each worker (`ratio`)
-                   - The four rates stand apart: the sum is ruled by the fastest kind
+                   - Throughput is also reported per kind, because the fastest kind dominates the sum
 
                 4. **Scalability Testing**
-                   - Watchers of a key each and of one prefix; every event must come, once and in order
-                   - Transactions, compaction that is waited for, start and restart
+                   - Watchers of a key each and of one prefix; every event must arrive once and in order
+                   - Transactions, physical compaction, start and restart
 
                 5. **Micro-benchmarks**
-                   - The same operation over and over from one worker, from eight, and with values and clients of many sizes
+                   - One operation, repeated by one worker, from eight, and with values and clients of many sizes
                    - The same client against both servers; bytes allocated by JMH on an embedded member
 
-                A row is measured in rounds, in which both servers take turns; the other one sleeps. Both were loaded for some seconds
+                A row is measured in rounds, which alternate between the servers. Both are warmed up
                 at the start, and single operations run once without being counted.
                 %s
                 ---
@@ -168,9 +168,9 @@ final class HeadSections {
 
     private static String repetition(Object seconds) {
         return String.format(Locale.ROOT, """
-                Each time a row begins, the keys of those before are deleted and compacted away. Beside etcd, the row that scatters
-                most then gets its rounds again, until each ratio has a standard error of %s %% or %d rounds, or the time is over:
-                `--repeat-seconds=%s` for each row. Resident memory is therefore of whatever ran before; the rows of value sizes come last.
+                Before each row, the keys of earlier rows are deleted and compacted. Beside etcd, the noisiest row
+                then gets more rounds, until each ratio has a standard error of %s %% or %d rounds, or the time budget is spent:
+                `--repeat-seconds=%s` for each row. Resident memory depends on the earlier rows; the rows of value sizes come last.
                 """, Numbers.text(100 * Repetition.STEADY), Repetition.MOST_ROUNDS, seconds);
     }
 }

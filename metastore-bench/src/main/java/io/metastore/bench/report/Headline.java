@@ -23,7 +23,7 @@ record Headline(
             rate("w2", "Sustained load, PUT/s", Published.W2),
             rate("w3-exact", "Mixed workload, exact, op/s", Published.W3),
             rate("w3-capped", "Mixed workload, capped, op/s", Published.W3),
-            rate("w4-100", "100 watchers, events/s", "none: did not end in 20 minutes"),
+            rate("w4-100", "100 watchers, events/s", "none: did not complete in 20 minutes"),
             rate("w5", "Transactions, txn/s", "none; its gate was 150"),
             new Headline(
                     "w6",

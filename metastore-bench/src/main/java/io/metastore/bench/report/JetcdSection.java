@@ -19,7 +19,7 @@ final class JetcdSection {
                 ### 8. Through jetcd
 
                 **Test Parameters:**
-                - The same workloads through etcd's client library for Java: one client, shared by threads that wait for their answers
+                - The same workloads through etcd's client library for Java: one client, shared by threads that block on their responses
                 - Calls through it take more CPU than the servers do for them, on the same cores: the ratios are smaller than above
 
                 **Results:**

@@ -55,7 +55,7 @@ final class ResultSections {
     private static String sustained(Recording recording, Profile profile) {
         return section("2. Sustained Load Test")
                 + parameters(
-                        "Duration: %s seconds a round".formatted(Numbers.text(profile.sustainedSeconds())),
+                        "Duration: %s seconds per round".formatted(Numbers.text(profile.sustainedSeconds())),
                         "Concurrent clients: 20 on one connection, each putting new keys",
                         "Target rate: none in the first table; 100 ops/sec per client in the second",
                         "Total target: 2,000 ops/sec in the second table, open loop")
@@ -90,7 +90,7 @@ final class ResultSections {
         StringBuilder out = new StringBuilder(section("3. Mixed Workload Test"))
                 .append(
                         parameters(
-                                "Duration: %s seconds a round".formatted(Numbers.text(profile.mixedSeconds())),
+                                "Duration: %s seconds per round".formatted(Numbers.text(profile.mixedSeconds())),
                                 "Concurrent clients: 30 on one connection",
                                 "Workload distribution: 40% PUT, 40% GET, 10% RANGE, 10% DELETE operations",
                                 "`exact`: as published, a range reads the whole prefix, which grows with every put: a faster server has more to read",
@@ -114,7 +114,9 @@ final class ResultSections {
         }
         return out
                 + analysis(
-                        recording, "w3-ratio", "published there: about 96 % of what ended were GETs from a local map");
+                        recording,
+                        "w3-ratio",
+                        "published there: about 96 % of the completed operations were GETs from a local map");
     }
 
     private static String watch(Recording recording, Profile profile) {
@@ -126,8 +128,8 @@ final class ResultSections {
                                         profile.watchers().stream()
                                                 .map("%,d"::formatted)
                                                 .toList())),
-                        "Events per watcher: round robin, or each seen by all; one client puts, but in the last table",
-                        "Total events: see the tables; all must come, once and in order, or the row fails"))
+                        "Events per watcher: round robin, or each seen by all; one client puts, except in the last table",
+                        "Total events: see the tables; all must arrive once and in order, or the row fails"))
                 .append("**Results:**\n");
         for (int watchers : profile.watchers()) {
             out.append(watchTable(
@@ -142,11 +144,11 @@ final class ResultSections {
                         recording,
                         ReportScenarios.BUSY_WATCH,
                         "100 watchers of one prefix on a stream each, and 50 clients that put")
-                + chart(recording, Charts.WATCH, "events a second by watchers of one prefix")
+                + chart(recording, Charts.WATCH, "events per second by watchers of one prefix")
                 + analysis(
                         recording,
                         "w4-prefix-" + profile.watchers().get(profile.watchers().size() - 1),
-                        "published there: none, it did not end within 20 minutes");
+                        "published there: none, it did not complete within 20 minutes");
     }
 
     private static String watchTable(Recording recording, String row, String title) {
@@ -194,7 +196,7 @@ final class ResultSections {
                 + parameters(
                         String.format(
                                 Locale.ROOT,
-                                "%,d PUT, %,d overwriting PUT, a compaction that is waited for, %,d GET",
+                                "%,d PUT, %,d overwriting PUT, a physical compaction, %,d GET",
                                 keys,
                                 keys,
                                 Math.max(500, keys / 10)),
@@ -221,7 +223,7 @@ final class ResultSections {
                                 "Restart to first linearizable get, s",
                                 Figure.detail("restart_first_get_s"),
                                 Headline.publishedOf(RestartRuns.ID)))
-                + "**Analysis:**\n- A JVM starts here, with etcd a native program: that is most of the difference\n";
+                + "**Analysis:**\n- JVM startup accounts for most of the difference\n";
     }
 
     private static String section(String title) {

@@ -76,7 +76,9 @@ public final class Restore {
 
     private void finish(List<Member> members, long bumpRevision) throws DamagedSnapshotException {
         if (bumpRevision > 0) {
-            long newest = Math.max(history.newest(), emptyRevision);
+            // After an earlier bump, only the compaction marks record the current revision.
+            long compacted = Math.max(scheduledCompaction, finishedCompaction);
+            long newest = Math.max(Math.max(history.newest(), emptyRevision), compacted);
             if (bumpRevision > Long.MAX_VALUE - 1 - newest) {
                 throw new DamagedSnapshotException(
                         String.format(Locale.ROOT, "revision %d cannot be bumped by %d", newest, bumpRevision));

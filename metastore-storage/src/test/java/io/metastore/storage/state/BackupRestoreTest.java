@@ -277,6 +277,19 @@ class BackupRestoreTest {
     }
 
     @Test
+    void secondBumpStartsFromTheFirstEvenWithoutWrites() throws Exception {
+        try (Machine original = new Machine();
+                KvEngine first = new MemoryEngine();
+                KvEngine second = new MemoryEngine()) {
+            original.put("a=1");
+            try (StateMachine once = restore(first, write(original, () -> {}), 1000);
+                    StateMachine twice = restore(second, write(once, () -> {}), 10)) {
+                assertThat(twice.store().currentRevision()).isEqualTo(1012);
+            }
+        }
+    }
+
+    @Test
     void aStatusTellsLiveKeysAndTheNewestRevision() throws Exception {
         try (Machine original = new Machine()) {
             original.put("a=1");
@@ -354,8 +367,12 @@ class BackupRestoreTest {
     }
 
     private Path write(Machine machine, Runnable meanwhile) throws IOException {
+        return write(machine.state, meanwhile);
+    }
+
+    private Path write(StateMachine state, Runnable meanwhile) throws IOException {
         Path file = directory.resolve("snapshot.db");
-        try (Backup backup = machine.state.backup(VERSION);
+        try (Backup backup = state.backup(VERSION);
                 OutputStream out = Files.newOutputStream(file)) {
             meanwhile.run();
             byte[] part = new byte[32 << 10];

@@ -25,7 +25,7 @@ final class SegmentSupply {
 
     private static final Logger log = LoggerFactory.getLogger(SegmentSupply.class);
 
-    private static final int FILL_BYTES = 1 << 20;
+    private static final int FILL_BYTES = 128 << 10;
     private static final int FORCE_EVERY_BYTES = 4 << 20;
     /**
      * About as much as one snapshot frees: disk use never exceeds its previous level, and most segments need no zero

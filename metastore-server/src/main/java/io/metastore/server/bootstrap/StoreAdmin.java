@@ -17,6 +17,7 @@ import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.state.Command;
+import io.metastore.storage.state.DiskSpaceException;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import java.util.List;
@@ -26,12 +27,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Changes the replicated state for test fixtures. It proposes commands as the member itself, so it needs no credentials.
  * Methods block, and throw {@link IllegalStateException} if the cluster does not commit.
  */
 public final class StoreAdmin {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreAdmin.class);
     private static final int ATTEMPTS = 3;
     private static final long TIMEOUT_SECONDS = 30;
     private static final int BATCH = 256;
@@ -99,7 +103,11 @@ public final class StoreAdmin {
     private void defragment() {
         catchUp();
         await(() -> state.store().compactor().erased(state.store().compactedRevision()));
-        state.defragment();
+        try {
+            state.defragment();
+        } catch (DiskSpaceException full) {
+            LOG.warn("freed the quota, but not the disk space error={}", full.getMessage());
+        }
     }
 
     /** Compacts at the current revision and returns it. */

@@ -25,6 +25,10 @@ final class EntryBuffer implements EntryListener {
     private long queuedBytes;
     private long takenBytes;
     private Position last;
+    /** The position before the queued entries, until the first {@link #take}. */
+    private Position start;
+
+    private long replayIndex;
     private @Nullable String endReason = "not started";
 
     /** @param endReason why no entries follow these, if so */
@@ -36,6 +40,7 @@ final class EntryBuffer implements EntryListener {
         this.maxBytes = maxBytes;
         this.wakeBytes = Math.min(INCREMENT_BYTES, maxBytes / 4);
         this.last = positionOfState();
+        this.start = last;
     }
 
     @Override
@@ -44,7 +49,10 @@ final class EntryBuffer implements EntryListener {
         // Sequence numbers start at a random value in each process.
         long entryId = origin == null ? last.entryId() : origin.sequence();
         last = new Position(index, term, state.pendingRevision(), entryId, clock.millis());
-        if (queuedBytes + takenBytes >= maxBytes) {
+        if (endReason == null && isFull()) {
+            discardReplayed();
+        }
+        if (isFull()) {
             end("the backup directory is slower than the writes");
         }
         if (endReason == null) {
@@ -68,6 +76,7 @@ final class EntryBuffer implements EntryListener {
         queuedBytes = 0;
         takenBytes = 0;
         endReason = null;
+        start = last;
         return last;
     }
 
@@ -86,17 +95,40 @@ final class EntryBuffer implements EntryListener {
         return last.index();
     }
 
-    /** Discards the entries up to an index. Returns the position after them, or {@code from} if there are none. */
-    synchronized Position skip(Position from, long index) {
-        Position reached = from;
+    /** Lets a full buffer discard the entries up to an index, which the previous chain probably has. */
+    synchronized void beginReplay(long index) {
+        replayIndex = index;
+    }
+
+    /** The latest position at or before the end of the replay, or the start if that is later. */
+    synchronized Position replayed() {
+        return entries.stream()
+                .map(AppliedEntry::position)
+                .takeWhile(position -> position.index() <= replayIndex)
+                .reduce(start, (earlier, later) -> later);
+    }
+
+    /** Returns the position before the remaining entries. */
+    synchronized Position endReplay(boolean discard) {
+        if (discard) {
+            discardReplayed();
+        }
+        replayIndex = 0;
+        return start;
+    }
+
+    private void discardReplayed() {
         int count = 0;
-        while (count < entries.size() && entries.get(count).position().index() <= index) {
+        while (count < entries.size() && entries.get(count).position().index() <= replayIndex) {
             AppliedEntry entry = entries.get(count++);
-            reached = entry.position();
+            start = entry.position();
             queuedBytes -= entry.data().remaining() + ENTRY_OVERHEAD_BYTES;
         }
         entries.subList(0, count).clear();
-        return reached;
+    }
+
+    private boolean isFull() {
+        return queuedBytes + takenBytes >= maxBytes;
     }
 
     /** Releases the entries taken before, and waits until enough are queued for one write. */

@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -78,13 +79,18 @@ final class IncrementLoop implements Runnable {
     public void run() {
         Backoff backoff = new Backoff();
         try {
-            Resumption resumption = Resumption.await(directory, clusterId, first, buffer, sync);
+            Resumption resumption = resume();
             chain = resumption.chain();
             resuming = false;
-            if (chain == null
-                    && stopped.getCount() == 0
-                    && buffer.lastIndex() == resumption.start().index()) {
+            if (chain == null && stopped.getCount() == 0 && buffer.lastIndex() == first.index()) {
                 return; // a failed start has nothing to add
+            }
+            if (chain == null && resumption.start().index() > first.index()) {
+                interruptions.incrementAndGet();
+                LOG.warn(
+                        "backup interrupted, the previous chain may hold another history dir={} afterRevision={}",
+                        directory.path(),
+                        first.revision());
             }
             for (Position start = resumption.start(); start != null; start = beginUnlessStopped()) {
                 String reason;
@@ -108,13 +114,48 @@ final class IncrementLoop implements Runnable {
         }
     }
 
-    /** Holds the directory's lock, so that retention cannot take the new chain for an abandoned one. */
-    private OpenChain open(Position start) throws IOException {
-        synchronized (directory) {
-            OpenChain opened = new OpenChain(directory.createChain(clock.instant()), start, null);
-            chain = opened;
-            return opened;
+    private Resumption resume() throws InterruptedException {
+        Backoff backoff = new Backoff();
+        while (true) {
+            try {
+                OpenChain previous = Resumption.previousChain(directory, clusterId);
+                return previous == null
+                        ? new Resumption(first, null)
+                        : Resumption.await(previous, directory.positionFile(), buffer, sync, stopped);
+            } catch (IOException | UncheckedIOException failure) {
+                if (!awaitRetry("read the backup directory", failure, backoff)) {
+                    return new Resumption(first, null);
+                }
+            }
         }
+    }
+
+    private OpenChain open(Position start) throws IOException, InterruptedException {
+        Backoff backoff = new Backoff();
+        while (true) {
+            try {
+                // The lock keeps retention from taking the new chain for an abandoned one.
+                synchronized (directory) {
+                    OpenChain opened = new OpenChain(directory.createChain(clock.instant()), start, null);
+                    chain = opened;
+                    return opened;
+                }
+            } catch (IOException failure) {
+                if (!awaitRetry("create a backup chain", failure, backoff)) {
+                    throw failure;
+                }
+            }
+        }
+    }
+
+    /** Pauses before the next attempt. Returns false once the buffer has ended, which bounds the retries. */
+    private boolean awaitRetry(String action, Exception failure, Backoff backoff) throws InterruptedException {
+        if (buffer.hasEnded()) {
+            return false;
+        }
+        LOG.warn("failed to {}, retrying dir={} error={}", action, directory.path(), failure.toString());
+        var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
+        return true;
     }
 
     /** Returns the reason for the end of the chain. */
@@ -131,6 +172,7 @@ final class IncrementLoop implements Runnable {
             String endReason = taken.endReason();
             // After the end of the chain, a confirmation may cover entries that were dropped.
             previous = publish(open, previous, taken.entries(), endReason == null ? confirmed.period() : InSync.NEVER);
+            directory.positionFile().write(previous.end());
             taken.entries().clear();
             if (endReason != null) {
                 return endReason;
@@ -163,14 +205,9 @@ final class IncrementLoop implements Runnable {
                 }
                 return out.publish(sequence, clusterId, inSync);
             } catch (IOException failure) {
-                if (buffer.hasEnded()) {
+                if (!awaitRetry("write backup increment", failure, backoff)) {
                     throw failure;
                 }
-                LOG.warn(
-                        "failed to write backup increment, retrying dir={} error={}",
-                        open.directory(),
-                        failure.toString());
-                var unused = stopped.await(backoff.nextNanos(), TimeUnit.NANOSECONDS);
             }
         }
     }

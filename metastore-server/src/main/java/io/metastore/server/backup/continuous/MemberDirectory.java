@@ -15,7 +15,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -31,12 +30,14 @@ final class MemberDirectory {
     private final Path root;
     private final Path path;
     private final SpaceGuard memberDisks;
+    private final PositionFile positionFile;
 
     /** Does not access {@code root}. */
     MemberDirectory(Path root, String memberName, Path memberData, SpaceGuard memberDisks) throws IOException {
         this.root = root;
         this.path = root.resolve(memberName.replaceAll("[^\\w.-]", "_") + "-" + id(memberData));
         this.memberDisks = memberDisks;
+        this.positionFile = new PositionFile(memberData);
     }
 
     private static String id(Path memberData) throws IOException {
@@ -56,6 +57,10 @@ final class MemberDirectory {
         return path;
     }
 
+    PositionFile positionFile() {
+        return positionFile;
+    }
+
     /** Never creates the parent of the backup directory, whose absence suggests an unmounted volume. */
     Path createChain(Instant now) throws IOException {
         for (Path directory : List.of(root, path)) {
@@ -73,9 +78,18 @@ final class MemberDirectory {
 
     /** Whether a file is gone although its volume is mounted. */
     boolean isDeleted(Path file) {
-        BooleanSupplier mounted = () -> Files.isDirectory(root.resolveSibling("."));
         // The volume may come or go between the checks.
-        return mounted.getAsBoolean() && Files.notExists(file) && mounted.getAsBoolean();
+        return isMounted() && Files.notExists(file) && isMounted();
+    }
+
+    void requireMounted() throws IOException {
+        if (!isMounted()) {
+            throw new IOException("the parent directory of " + root + " does not exist");
+        }
+    }
+
+    private boolean isMounted() {
+        return Files.isDirectory(root.resolveSibling("."));
     }
 
     List<Path> chains() throws IOException {

@@ -3,6 +3,7 @@ package io.metastore.server.backup.continuous;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,36 +19,43 @@ record Resumption(Position start, @Nullable OpenChain chain) {
     private static final Logger LOG = LoggerFactory.getLogger(Resumption.class);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Waits for Raft to replay the entries that the previous chain already has, and discards them. */
+    /** Waits for Raft to replay up to the end of the previous chain, and discards those entries if the chain has them. */
     static Resumption await(
-            MemberDirectory directory, long clusterId, Position first, EntryBuffer buffer, SyncMonitor sync)
+            OpenChain previous, PositionFile recorded, EntryBuffer buffer, SyncMonitor sync, CountDownLatch stopped)
             throws InterruptedException {
-        OpenChain previous = previousChain(directory, clusterId);
-        if (previous == null) {
-            return new Resumption(first, null);
-        }
         Position end = previous.start();
-        Position reached = first;
-        boolean replaying = first.index() < end.index();
-        while (replaying) {
-            buffer.await(System.nanoTime() + POLL_NANOS);
-            // A member whose data directory was rolled back catches up without reaching the end.
-            replaying = sync.latest().period().equals(InSync.NEVER)
-                    && !buffer.hasEnded()
-                    && buffer.lastIndex() < end.index();
-            reached = buffer.skip(reached, end.index());
+        buffer.beginReplay(end.index());
+        // A member whose data directory was rolled back catches up without reaching the end.
+        while (buffer.lastIndex() < end.index()
+                && !buffer.hasEnded()
+                && sync.latest().period().equals(InSync.NEVER)) {
+            var unused = stopped.await(POLL_NANOS, TimeUnit.NANOSECONDS);
         }
-        boolean continues = reached.index() == end.index() && reached.term() == end.term() && reached.agreesWith(end);
-        return new Resumption(reached, continues ? previous : null);
+        Position reached = buffer.replayed();
+        // Without entry IDs, two histories can agree in index, term and revision.
+        boolean hasIds = reached.entryId() != 0 && end.entryId() != 0;
+        boolean continues = reached.index() == end.index()
+                && reached.term() == end.term()
+                && reached.agreesWith(end)
+                && (hasIds || recorded.holds(end));
+        return new Resumption(buffer.endReplay(continues), continues ? previous : null);
     }
 
-    /** Reads only one footer, because entries queue up meanwhile. The snapshot thread verifies the chain later. */
-    private static @Nullable OpenChain previousChain(MemberDirectory directory, long clusterId) {
+    /**
+     * Reads only one footer, because entries queue up meanwhile. The snapshot thread verifies the chain later.
+     *
+     * @throws IOException if the volume is unavailable; a corrupt chain gives null instead
+     */
+    static @Nullable OpenChain previousChain(MemberDirectory directory, long clusterId) throws IOException {
+        directory.requireMounted();
+        Path chain = directory.chains().stream().max(Path::compareTo).orElse(null);
+        OpenChain previous = chain == null ? null : reopen(chain, clusterId);
+        directory.requireMounted();
+        return previous;
+    }
+
+    private static @Nullable OpenChain reopen(Path chain, long clusterId) {
         try {
-            Path chain = directory.chains().stream().max(Path::compareTo).orElse(null);
-            if (chain == null) {
-                return null;
-            }
             List<Path> files = Chain.list(chain);
             AtomicFile.deletePartial(files);
             Path file = files.stream()
@@ -68,7 +76,7 @@ record Resumption(Position start, @Nullable OpenChain chain) {
                     ? new OpenChain(chain, last.end(), last)
                     : null;
         } catch (IOException | RuntimeException failure) {
-            LOG.warn("cannot resume the previous backup dir={} error={}", directory.path(), failure.toString());
+            LOG.warn("cannot resume the previous backup dir={} error={}", chain, failure.toString());
             return null;
         }
     }

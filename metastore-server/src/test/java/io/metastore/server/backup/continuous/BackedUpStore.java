@@ -38,7 +38,7 @@ final class BackedUpStore implements AutoCloseable {
     final StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
     final MemberDirectory directory;
     private final BackupConfig config;
-    private final Path data;
+    final Path data;
     private final List<Thread> threads = new ArrayList<>();
     ContinuousBackup backup;
     private long sequence;
@@ -46,6 +46,7 @@ final class BackedUpStore implements AutoCloseable {
     /** @param history stores with the same value apply the same entries */
     BackedUpStore(Path root, Path scratch, long history) throws IOException {
         this(history, root, Files.createTempDirectory(scratch, "data"));
+        startBackup();
     }
 
     private BackedUpStore(long history, Path root, Path data) throws IOException {
@@ -53,7 +54,6 @@ final class BackedUpStore implements AutoCloseable {
         sequence = history << 32;
         directory = new MemberDirectory(root, "m/1", data, SpaceGuard.of());
         config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
-        startBackup();
     }
 
     void startBackup() {
@@ -74,9 +74,24 @@ final class BackedUpStore implements AutoCloseable {
 
     /** Returns the same member after a crash that lost all of its unflushed state. */
     BackedUpStore crash(long history) throws IOException {
+        BackedUpStore restarted = restartWithoutBackup(history, data);
+        restarted.startBackup();
+        return restarted;
+    }
+
+    Path copyData(Path target) throws IOException {
+        Files.createDirectory(target);
+        for (Path file : Chain.list(data)) {
+            Files.copy(file, target.resolve(file.getFileName()));
+        }
+        return target;
+    }
+
+    /** Returns a member with an empty state and the given data directory. */
+    BackedUpStore restartWithoutBackup(long history, Path data) throws IOException {
         close();
         BackedUpStore restarted = new BackedUpStore(history, config.directory(), data);
-        restarted.millis.set(millis.get());
+        restarted.millis.set(millis.get() + 1);
         return restarted;
     }
 
@@ -93,7 +108,10 @@ final class BackedUpStore implements AutoCloseable {
         for (Command command : commands) {
             assertThat(state.apply(command, index, 1)).isInstanceOf(Outcome.Applied.class);
         }
-        backup.listener().applied(index, 1, ByteBuffer.wrap(CommandCodec.encode(1, sequence++, List.of(commands))));
+        ByteBuffer entry = ByteBuffer.wrap(CommandCodec.encode(1, sequence++, List.of(commands)));
+        if (backup != null) {
+            backup.listener().applied(index, 1, entry);
+        }
         state.commit(index, 1);
     }
 

@@ -269,8 +269,88 @@ class ContinuousBackupTest {
         store.awaitBackup();
 
         assertThat(store.directory.chains()).hasSize(2);
+        assertThatThrownBy(() -> restored(2)).isInstanceOf(Catalog.AmbiguousException.class);
         root = store.chain();
-        assertThat(restored(entries + 1)).contains("1 keys");
+        for (int revision = 2; revision <= entries + 1; revision++) {
+            assertThat(restored(revision)).contains("1 keys");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,0", "2,1"})
+    void replayLargerThanTheBufferInterruptsOnlyADifferentHistory(int history, int interruptions) throws IOException {
+        String key = "k".repeat(400_000);
+        store.putEach(key, key, key, key);
+        store = store.crash(history);
+        Metrics metrics = new Metrics();
+        store.backup.bindTo(metrics);
+        store.awaitWriterIn("Resumption.await", "CountDownLatch.await");
+        for (int i = 0; i < 4; i++) {
+            store.apply(put(key, 0));
+        }
+        store.putEach("a");
+
+        assertThat(store.directory.chains()).hasSize(1 + interruptions);
+        assertThat(metrics.text()).contains("interruptions_total " + interruptions);
+        assertThat(restored(6)).contains("2 keys");
+    }
+
+    @Test
+    void liveCopyThatReachesTheSameIndexWithoutBackupStartsANewChain() throws IOException {
+        Path copy = store.copyData(scratch.resolve("copy"));
+        store.putEach("a", "b");
+        store = store.restartWithoutBackup(2, copy);
+        store.apply(put("x", 0));
+        store.apply(put("x", 0));
+        store.startBackup();
+        store.putEach("y");
+
+        assertThat(restored(4)).contains("2 keys");
+        assertThat(store.directory.chains()).hasSize(2);
+    }
+
+    @Test
+    void truncatedPositionFileCostsOnlyASnapshot() throws IOException {
+        store.putEach("a");
+        store.stopBackup();
+        Files.write(store.data.resolve("backup-position"), new byte[3]);
+        store.startBackup();
+        store.putEach("b");
+
+        assertThat(store.directory.chains()).hasSize(2);
+        assertThat(restored(2)).contains("1 keys");
+        assertThat(restored(3)).contains("2 keys");
+    }
+
+    @Test
+    void resumesOnAVolumeThatMountsAfterStartup() throws IOException {
+        store.putEach("a");
+        store.stopBackup();
+        Files.move(scratch.resolve("volume"), scratch.resolve("unmounted"));
+        startAndWriteUntilRetry();
+        Files.move(scratch.resolve("unmounted"), scratch.resolve("volume"));
+        store.awaitBackup();
+
+        assertThat(restored(3)).contains("2 keys");
+        assertThat(snapshots()).hasSize(1);
+    }
+
+    @Test
+    void keepsEntriesUntilAChainCanBeCreated() throws IOException {
+        store.stopBackup();
+        Files.move(root, scratch.resolve("old"));
+        Files.createFile(root);
+        startAndWriteUntilRetry();
+        Files.delete(root);
+        store.awaitBackup();
+
+        assertThat(restored(2)).contains("1 keys");
+    }
+
+    private void startAndWriteUntilRetry() {
+        store.startBackup();
+        store.apply(put("x", 0), put("y", 0));
+        store.awaitWriterIn("IncrementLoop.run", "CountDownLatch.await");
     }
 
     @ParameterizedTest

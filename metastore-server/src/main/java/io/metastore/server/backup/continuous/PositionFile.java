@@ -1,0 +1,51 @@
+package io.metastore.server.backup.continuous;
+
+import io.metastore.storage.internal.OwnerOnly;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the end of the latest increment in the data directory, so that it is rolled back together with the state. It
+ * needs no fsync: a stale, torn or missing file matches no chain, which costs at most a snapshot.
+ */
+final class PositionFile {
+    private static final Logger LOG = LoggerFactory.getLogger(PositionFile.class);
+
+    private final Path memberData;
+    private final Path file;
+
+    PositionFile(Path memberData) {
+        this.memberData = memberData;
+        this.file = memberData.resolve("backup-position");
+    }
+
+    void write(Position position) {
+        try {
+            if (Files.notExists(file)) {
+                Files.createFile(file, OwnerOnly.file(memberData));
+            }
+            Files.write(file, bytes(position), StandardOpenOption.WRITE);
+        } catch (IOException failure) {
+            LOG.warn("failed to record the backup position path={} error={}", file, failure.toString());
+        }
+    }
+
+    boolean holds(Position position) {
+        try {
+            return Arrays.equals(Files.readAllBytes(file), bytes(position));
+        } catch (IOException failure) {
+            LOG.warn("failed to read the backup position path={} error={}", file, failure.toString());
+            return false;
+        }
+    }
+
+    private static byte[] bytes(Position position) {
+        return position.write(ByteBuffer.allocate(Position.BYTES)).array();
+    }
+}

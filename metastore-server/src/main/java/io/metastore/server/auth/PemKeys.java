@@ -14,6 +14,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
+import java.security.interfaces.RSAPublicKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPublicKeySpec;
@@ -128,6 +129,13 @@ public final class PemKeys {
     }
 
     private static void requirePair(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
+        // A trial RSA signature takes tens of milliseconds in a JVM that has just started.
+        if (key instanceof RSAPrivateCrtKey rsa
+                && certified instanceof RSAPublicKey expected
+                && rsa.getPrimeP().multiply(rsa.getPrimeQ()).equals(expected.getModulus())
+                && rsa.getPublicExponent().equals(expected.getPublicExponent())) {
+            return;
+        }
         Signature signature = Signature.getInstance(
                 switch (certified.getAlgorithm()) {
                     case "RSA" -> "SHA256withRSA";

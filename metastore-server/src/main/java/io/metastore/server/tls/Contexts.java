@@ -6,37 +6,66 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import java.io.UncheckedIOException;
 import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.security.interfaces.EdECPublicKey;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Settings shared by server and client TLS contexts: provider, protocol versions and cipher suites.
+ * The BoringSSL and JDK contexts for one version of the TLS files. They are not reference-counted, because connections
+ * outlive a reload. Thread-safe.
  */
 final class Contexts {
     private static final Logger LOG = LoggerFactory.getLogger(Contexts.class);
-    private static final String PREFER_BORINGSSL = "metastore.tls.boringssl";
+    private static final String USE_BORINGSSL = "metastore.tls.boringssl";
 
-    /**
-     * netty hands a key over in a store that is in memory only, and has no password. The JDK's usual one, PKCS #12, would hash that
-     * ten thousand times to put the key in, and again to take it out: most of what a context costs.
-     */
+    /** Netty passes the key in an in-memory store. The default, PKCS #12, would hash its empty password 20,000 times. */
     private static final String KEY_STORE = "JKS";
 
-    private Contexts() {}
+    private final SslContextBuilder builder;
+    private final TlsConfig config;
+    private final SslContext preferred;
+    private @Nullable SslContext jdk;
 
-    static SslContext build(SslContextBuilder builder, TlsConfig config, SslProvider provider) throws SSLException {
-        builder.sslProvider(provider).keyStoreType(KEY_STORE).protocols(config.versions());
+    Contexts(SslContextBuilder builder, TlsConfig config, TlsFiles files, boolean receivesCertificates)
+            throws SSLException, CertificateException {
+        this.builder = builder.keyStoreType(KEY_STORE).protocols(config.versions());
+        this.config = config;
         if (!config.cipherSuites().isEmpty()) {
             List<String> suites = new ArrayList<>(config.cipherSuites());
             suites.addAll(CipherSuites.TLS_1_3);
             builder.ciphers(suites, SupportedCipherSuiteFilter.INSTANCE);
         }
-        SslContext context = builder.build();
+        boolean jdkOnly = needsJdk(files, receivesCertificates) || lacksSuite(config);
+        this.preferred = build(jdkOnly ? SslProvider.JDK : SslProvider.OPENSSL);
+        this.jdk = jdkOnly ? preferred : null;
+    }
+
+    /** BoringSSL, unless the configuration rules it out. */
+    SslContext preferred() {
+        return preferred;
+    }
+
+    /** Built on first use, because most members never need it. */
+    synchronized SslContext jdk() {
+        if (jdk == null) {
+            try {
+                jdk = build(SslProvider.JDK);
+            } catch (SSLException unusable) {
+                throw new UncheckedIOException(unusable);
+            }
+        }
+        return jdk;
+    }
+
+    private SslContext build(SslProvider provider) throws SSLException {
+        SslContext context = builder.sslProvider(provider).build();
         for (String suite : config.cipherSuites()) {
             if (context.isServer()
                     && !context.cipherSuites().contains(suite)
@@ -47,20 +76,22 @@ final class Contexts {
         return context;
     }
 
-    /**
-     * BoringSSL is faster, but Netty's build cannot present an Ed25519 certificate. It also rejects remote certificates
-     * that Go accepts: P-521 and Ed25519 keys, and a key usage without digitalSignature. The remote certificate is
-     * unknown until the handshake, so contexts that receive one use the JDK.
-     *
-     * <p>Contexts are not reference-counted, because connections outlive a reload.
-     */
-    static SslProvider provider(TlsFiles files, boolean receivesCertificates) throws CertificateException {
-        boolean needsJdk =
-                (receivesCertificates && !Boolean.getBoolean(PREFER_BORINGSSL)) || hasEdwardsKey(files.certificate());
-        return needsJdk || !OpenSsl.isAvailable() ? SslProvider.JDK : SslProvider.OPENSSL;
+    /** Of etcd's suites, BoringSSL lacks only those that combine CBC with SHA-256. */
+    private static boolean lacksSuite(TlsConfig config) {
+        return !config.cipherSuites().isEmpty()
+                && config.cipherSuites().stream().allMatch(suite -> suite.endsWith("_CBC_SHA256"));
     }
 
-    private static boolean hasEdwardsKey(byte[] pem) throws CertificateException {
-        return pem.length > 0 && PemKeys.certificates(pem)[0].getPublicKey() instanceof EdECPublicKey;
+    private static boolean needsJdk(TlsFiles files, boolean receivesCertificates) throws CertificateException {
+        if ("false".equals(System.getProperty(USE_BORINGSSL)) || !OpenSsl.isAvailable()) {
+            return true;
+        }
+        if (files.certificate().length == 0) {
+            return false;
+        }
+        X509Certificate own = PemKeys.certificates(files.certificate())[0];
+        // Netty's BoringSSL cannot present an Ed25519 certificate. Remote certificates usually resemble our own.
+        return own.getPublicKey() instanceof EdECPublicKey
+                || (receivesCertificates && !ProviderFallback.boringSslAccepts(own));
     }
 }

@@ -2,9 +2,11 @@ package io.metastore.server.tls;
 
 import io.metastore.server.auth.PemKeys;
 import io.metastore.server.auth.SecretFiles;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.GeneralSecurityException;
@@ -27,6 +29,7 @@ public final class PeerClientTls {
             "h2");
 
     private final TlsConfig config;
+    private final ProviderFallback fallback = new ProviderFallback();
     /** Null until a member is called with TLS, where no file is configured that could be wrong. */
     private volatile @Nullable ReloadedContext context;
 
@@ -55,10 +58,17 @@ public final class PeerClientTls {
         return new ReloadedContext(shown, config.trustedCa(), files -> context(config, files));
     }
 
-    /**
-     * Returns the context for a new connection, built from the current files.
-     */
+    /** Creates the handler of a connection whose owner reconnects after a failed handshake. */
+    public SslHandler newHandler(ByteBufAllocator allocator, String host, int port) {
+        return fallback.newHandler(current(), host + ":" + port, chosen -> chosen.newHandler(allocator, host, port));
+    }
+
+    /** Returns the context for a gRPC channel. It accepts every form of certificate at the first attempt. */
     public SslContext context() {
+        return current().jdk();
+    }
+
+    private Contexts current() {
         ReloadedContext made = context;
         return (made == null ? make() : made).current();
     }
@@ -81,7 +91,7 @@ public final class PeerClientTls {
         return context != null;
     }
 
-    private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
+    private static Contexts context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .applicationProtocolConfig(PROTOCOLS)
                 .trustManager(MemberTrustManager.outbound(config, files));
@@ -89,6 +99,6 @@ public final class PeerClientTls {
             X509Certificate[] chain = PemKeys.certificates(files.certificate());
             builder.keyManager(PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey()), chain);
         }
-        return Contexts.build(builder, config, Contexts.provider(files, true));
+        return new Contexts(builder, config, files, true);
     }
 }

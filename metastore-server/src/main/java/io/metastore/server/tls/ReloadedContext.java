@@ -1,6 +1,5 @@
 package io.metastore.server.tls;
 
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -20,9 +19,9 @@ import org.slf4j.LoggerFactory;
 final class ReloadedContext {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadedContext.class);
 
-    /** Makes a context of what the files hold. */
+    /** Builds the contexts from the files' contents. */
     interface Maker {
-        SslContext make(TlsFiles files) throws GeneralSecurityException, SSLException;
+        Contexts make(TlsFiles files) throws GeneralSecurityException, SSLException;
     }
 
     private final @Nullable Path certificate;
@@ -34,7 +33,7 @@ final class ReloadedContext {
     private @Nullable TlsFiles refused;
     private boolean unreadable;
 
-    private record Loaded(TlsFiles files, SslContext context) {}
+    private record Loaded(TlsFiles files, Contexts context) {}
 
     /**
      * Reads the files; one that is null counts as empty.
@@ -67,8 +66,8 @@ final class ReloadedContext {
                 .collect(Collectors.joining(", "));
     }
 
-    /** By the files as they are now. */
-    SslContext current() {
+    /** Returns the contexts for the current files. */
+    Contexts current() {
         Loaded now = loaded;
         try {
             TlsFiles files = TlsFiles.read(certificate, key, trustedCa);
@@ -79,7 +78,7 @@ final class ReloadedContext {
         }
     }
 
-    private synchronized SslContext reloaded(TlsFiles files) {
+    private synchronized Contexts reloaded(TlsFiles files) {
         unreadable = false;
         if (files.sameAs(loaded.files) || (refused != null && files.sameAs(refused))) {
             return loaded.context;

@@ -2,7 +2,8 @@ package io.metastore.server.tls;
 
 import io.metastore.server.auth.PemKeys;
 import io.metastore.server.auth.SecretFiles;
-import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
@@ -12,6 +13,7 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
@@ -34,7 +36,6 @@ import org.slf4j.LoggerFactory;
 public final class ServerTls {
     private static final Logger LOG = LoggerFactory.getLogger(ServerTls.class);
     private static final long HANDSHAKE_SECONDS = 10;
-    /** What HTTP/2 (RFC 7540, 9.2.2) and etcd's clients do not need is left out: the library's own list is good. */
     private static final ApplicationProtocolConfig PROTOCOLS = new ApplicationProtocolConfig(
             ApplicationProtocolConfig.Protocol.ALPN,
             ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
@@ -46,6 +47,7 @@ public final class ServerTls {
     private final Executor lookups;
     private final ClientCertificates clients;
     private final ReloadedContext context;
+    private final ProviderFallback fallback = new ProviderFallback();
 
     private ServerTls(TlsConfig config, CertificateFiles shown, Executor lookups) throws IOException {
         this.config = config;
@@ -86,10 +88,30 @@ public final class ServerTls {
 
     /**
      * Creates the handler of a new connection from the current files.
+     *
+     * @param hello the bytes received so far, which begin the ClientHello; they are not consumed
      */
-    public SslHandler newHandler(ByteBufAllocator allocator) {
-        SslContext current = context.current();
-        SslHandler handler = current.newHandler(allocator);
+    public SslHandler newHandler(Channel channel, ByteBuf hello) {
+        Contexts current = context.current();
+        if (!config.requiresClientCertificate()) {
+            return newHandler(current.preferred(), channel);
+        }
+        if (!isGrpcClient(hello)) {
+            // The fallback needs a second connection. gRPC clients and peers reconnect; curl and browsers do not.
+            return newHandler(current.jdk(), channel);
+        }
+        String host = channel.remoteAddress() instanceof InetSocketAddress address ? address.getHostString() : "";
+        return fallback.newHandler(current, host, chosen -> newHandler(chosen, channel));
+    }
+
+    /** Searches for ALPN names instead of parsing the message, because a wrong result only selects the other provider. */
+    private static boolean isGrpcClient(ByteBuf hello) {
+        String bytes = hello.toString(StandardCharsets.ISO_8859_1);
+        return bytes.contains("\2h2") && !bytes.contains("http/1.1");
+    }
+
+    private static SslHandler newHandler(SslContext current, Channel channel) {
+        SslHandler handler = current.newHandler(channel.alloc());
         if (current instanceof JdkSslContext) {
             // Unlike Go and BoringSSL, the JDK lets TLS 1.2 clients renegotiate. That fails without cipher suites.
             handler.handshakeFuture().addListener(done -> {
@@ -130,13 +152,13 @@ public final class ServerTls {
         }
     }
 
-    private static SslContext context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
+    private static Contexts context(TlsConfig config, TlsFiles files) throws GeneralSecurityException, SSLException {
         X509Certificate[] chain = PemKeys.certificates(files.certificate());
         PrivateKey key = PemKeys.privateKeyOf(files.key(), chain[0].getPublicKey());
         SslContextBuilder builder = SslContextBuilder.forServer(key, chain).applicationProtocolConfig(PROTOCOLS);
         if (config.requiresClientCertificate()) {
             builder.clientAuth(ClientAuth.REQUIRE).trustManager(MemberTrustManager.inbound(config, files));
         }
-        return Contexts.build(builder, config, Contexts.provider(files, config.requiresClientCertificate()));
+        return new Contexts(builder, config, files, config.requiresClientCertificate());
     }
 }

@@ -150,7 +150,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         }
         state = State.SECURING;
         stopDeadline();
-        SslHandler handler = tls.newHandler(context.alloc());
+        SslHandler handler = tls.newHandler(context.channel(), received);
         context.pipeline().addBefore(context.name(), "tls", handler);
         ByteBuf handshake = received;
         received = Unpooled.EMPTY_BUFFER;

@@ -33,7 +33,8 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.tls.TestCa.Issued;
-import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
@@ -457,7 +458,8 @@ class ClientTlsTest {
         SelfSigned made = new SelfSigned(directory.resolve("made"), List.of("localhost"), 1);
         TlsConfig config = TlsConfig.verifyingNobody(made, List.of(), List.of("TLSv1.3"));
 
-        SslHandler handler = ServerTls.load(config, Runnable::run).newHandler(ByteBufAllocator.DEFAULT);
+        SslHandler handler =
+                ServerTls.load(config, Runnable::run).newHandler(new EmbeddedChannel(), Unpooled.EMPTY_BUFFER);
 
         assertThat(handler.engine()).isInstanceOf(OpenSslEngine.class);
         ReferenceCountUtil.release(handler.engine());

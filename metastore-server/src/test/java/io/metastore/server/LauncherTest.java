@@ -14,6 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code bin/metastore} and its like, with a java that only says how it was called. */
 @Timeout(60)
@@ -97,6 +99,35 @@ class LauncherTest {
         assertThat(launch(Map.of(), "--memory-budget=134217728"))
                 .startsWith("metastore: 128 MiB of memory is below the minimum");
         assertThat(launch(Map.of(), "--memory-budget=1g")).startsWith("metastore: --memory-budget: expected a decimal");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "memory-budget:\n  268435456\n",
+                "memory-budget: 268_435_456\r\n",
+                "{\"name\":\"a#1\",\"memory-budget\":268435456}",
+                "initial-cluster: memory-budget-test=http://127.0.0.1:2380\nmemory-budget: 0x10000000\n"
+            })
+    void serversParserReadsTheBudget(String yaml) throws Exception {
+        assertThat(launch(Map.of("ETCD_CONFIG_FILE", write("etcd.yaml", yaml).toString())))
+                .contains(" -Xmx90m ");
+    }
+
+    @Test
+    void configurationFromAPipeReachesBothParserAndServer() throws Exception {
+        Path java = java(directory.resolve("java"));
+        Files.writeString(java, Files.readString(java) + "cat /dev/fd/8\n");
+        ProcessBuilder command = new ProcessBuilder(
+                "sh",
+                "-c",
+                "echo 'memory-budget: 268435456' | sh \"$0\" --config-file=/dev/stdin",
+                launcherOfAnotherMachine().toString());
+        command.environment().put("METASTORE_JAVA", java.toString());
+
+        assertThat(outputOf(command))
+                .contains(" -Xmx90m ")
+                .endsWith("--config-file=/dev/fd/8\nmemory-budget: 268435456\n");
     }
 
     @Test
@@ -213,7 +244,11 @@ class LauncherTest {
     }
 
     private static Path java(Path file) throws IOException {
-        Files.writeString(file, "#!/bin/sh\necho \"$@\"\n");
+        Files.writeString(file, """
+                #!/bin/sh
+                case $* in *ConfiguredBudget*) exec '%s/bin/java' -cp '%s' "$@" ;; esac
+                echo "$@"
+                """.formatted(System.getProperty("java.home"), System.getProperty("java.class.path")));
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 

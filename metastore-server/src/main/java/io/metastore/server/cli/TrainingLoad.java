@@ -30,30 +30,35 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The workload of a training run: mostly puts and gets, with occasional other calls. Failed calls are ignored, because a slow
- * machine can cause an election.
+ * The workload of a training run. It resembles kube-apiserver's: guarded updates of small and large values under a watch,
+ * gets, paged lists and leases. Failed calls are ignored, because a slow machine can cause an election.
  */
 final class TrainingLoad {
-    private static final int CLIENTS = 8;
+    private static final int CLIENTS = 4;
     private static final int KEYS = 1_000;
-    private static final int SNAPSHOTS = 5;
-    private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
+    private static final int SNAPSHOTS = 2;
+    private static final int MAX_FAILURES = 50;
+    private static final ByteString SMALL = ByteString.copyFrom(new byte[256]);
+    private static final ByteString LARGE = ByteString.copyFrom(new byte[5_000]);
 
     private final ManagedChannel channel;
-    private final long endNanos;
+    private final int rounds;
 
-    TrainingLoad(ManagedChannel channel, long seconds) {
+    /** The length is a count and not a time, so that a slow machine produces the same cache. */
+    TrainingLoad(ManagedChannel channel, int rounds) {
         this.channel = channel;
-        this.endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        this.rounds = rounds;
     }
 
-    /** Runs for the given time and returns the number of successful rounds of requests. */
+    /** Returns the number of successful rounds of requests. */
     long run() throws ExecutionException, InterruptedException {
         WatchGrpc.newStub(channel)
                 .watch(new Ignored())
                 .onNext(WatchRequest.newBuilder()
-                        .setCreateRequest(
-                                WatchCreateRequest.newBuilder().setKey(key(0)).setRangeEnd(key(9)))
+                        .setCreateRequest(WatchCreateRequest.newBuilder()
+                                .setKey(key(0))
+                                .setRangeEnd(key(6))
+                                .setPrevKv(true))
                         .build());
         ExecutorService clients = Executors.newFixedThreadPool(CLIENTS);
         try {
@@ -74,43 +79,45 @@ final class TrainingLoad {
     }
 
     private long client(int first) {
-        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
         long succeeded = 0;
-        for (int i = first; System.nanoTime() < endNanos; i += CLIENTS) {
+        int failures = 0;
+        for (int i = first; i < rounds && failures < MAX_FAILURES; i += CLIENTS) {
+            KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
             try {
                 ByteString key = key(i % KEYS);
-                usual(kv, key);
-                if (i % 50 == first) {
+                usual(i % 5 == 0 ? kv : kv.withDeadlineAfter(20, TimeUnit.SECONDS), key, i);
+                if (i % 25 == 0) {
                     rarer(kv, key);
                 }
                 succeeded++;
-            } catch (StatusRuntimeException passedOver) {
-                // The next call may succeed.
+            } catch (StatusRuntimeException ignored) {
+                failures++;
             }
         }
         return succeeded;
     }
 
-    private static void usual(KVGrpc.KVBlockingStub kv, ByteString key) {
-        kv.put(PutRequest.newBuilder().setKey(key).setValue(VALUE).build());
-        kv.range(RangeRequest.newBuilder().setKey(key).build());
-        kv.range(RangeRequest.newBuilder().setKey(key).setSerializable(true).build());
+    private static void usual(KVGrpc.KVBlockingStub kv, ByteString key, int round) {
+        PutRequest.Builder put = PutRequest.newBuilder().setKey(key).setValue(round % 3 == 0 ? LARGE : SMALL);
+        RangeRequest.Builder get = RangeRequest.newBuilder().setKey(key);
+        long revision = kv.put(put.build()).getHeader().getRevision();
         kv.txn(TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
-                        .setTarget(Compare.CompareTarget.VERSION)
-                        .setResult(Compare.CompareResult.GREATER)
+                        .setTarget(Compare.CompareTarget.MOD)
+                        .setResult(round % 7 == 0 ? Compare.CompareResult.GREATER : Compare.CompareResult.EQUAL)
                         .setKey(key)
-                        .setVersion(0))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(VALUE)))
+                        .setModRevision(revision))
+                .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+                .addFailure(RequestOp.newBuilder().setRequestRange(get))
                 .build());
+        kv.range(get.setSerializable(round % 7 == 0).build());
     }
 
     private void rarer(KVGrpc.KVBlockingStub kv, ByteString key) {
         kv.range(RangeRequest.newBuilder()
                 .setKey(key(0))
                 .setRangeEnd(key(9))
-                .setLimit(100)
+                .setLimit(300)
                 .build());
         kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
         LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(channel);
@@ -128,7 +135,7 @@ final class TrainingLoad {
                 MaintenanceGrpc.newBlockingStub(channel)
                         .snapshot(SnapshotRequest.getDefaultInstance())
                         .forEachRemaining(part -> {});
-            } catch (StatusRuntimeException passedOver) {
+            } catch (StatusRuntimeException ignored) {
                 // The next call may succeed.
             }
         }

@@ -1,11 +1,8 @@
 package io.metastore.server.cli;
 
-import io.metastore.server.Main;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
-import io.metastore.server.tls.PeerClientTls;
-import io.metastore.server.tls.TlsConfig;
-import java.io.BufferedReader;
+import io.metastore.server.data.StartException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
@@ -27,45 +24,38 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * {@code metastore train}: the AOT/CDS training run. It puts load on a single member, on that member after a restart and on a
- * three-member cluster, and starts two members with TLS. The JVM records the loaded classes and hot methods in a file next to
- * the program, which the launcher uses for later starts.
+ * {@code metastore train}: the AOT/CDS training run. Most of its load goes to three members with mutual TLS, which it also
+ * restarts; the rest goes to a single plaintext member. The JVM records the loaded classes and the method profiles in the
+ * start-up cache, which the launcher uses for later starts.
  */
 final class TrainingRun {
     /** The subcommand name. */
     static final String NAME = "train";
 
-    private static final long SECONDS_ALONE = 6;
-    private static final long SECONDS_AGAIN = 1;
-    private static final long SECONDS_TOGETHER = 8;
+    private static final int ROUNDS_ALONE = 1_500;
+    private static final int ROUNDS_PER_MEMBER = 1_000;
+    private static final int ROUNDS_AFTER_RESTART = 200;
 
     private final Path directory;
+    private final Process client;
 
-    private TrainingRun(Path directory) {
+    private TrainingRun(Path directory, Process client) {
         this.directory = directory;
+        this.client = client;
     }
 
     /** Returns the exit code. */
     static int run(PrintStream out, PrintStream err) {
         try {
-            long succeeded;
             Path directory = Files.createTempDirectory("metastore-train");
+            Process client = startClient(directory);
             try {
-                // Loads the system's CAs, which no member of the training run uses.
-                var unused = PeerClientTls.load(TlsConfig.NONE).context();
-                TrainingRun training = new TrainingRun(directory);
-                succeeded = training.load(1, SECONDS_ALONE);
-                succeeded += training.load(1, SECONDS_AGAIN); // on what it has written
-                succeeded += training.load(3, SECONDS_TOGETHER);
-                training.startWithTls();
+                new TrainingRun(directory, client).train();
             } finally {
+                client.destroyForcibly().waitFor();
                 delete(directory);
             }
-            if (succeeded == 0) {
-                err.println("training failed: no request succeeded");
-                return 1;
-            }
-            out.println("trained for " + (SECONDS_ALONE + SECONDS_AGAIN + SECONDS_TOGETHER) + " s");
+            out.println("training complete");
             return 0;
         } catch (IOException | ExecutionException | RuntimeException failure) {
             err.println("training failed: " + failure.getMessage());
@@ -76,35 +66,39 @@ final class TrainingRun {
         }
     }
 
-    /** Returns how many rounds of requests succeeded. */
-    private long load(int size, long seconds) throws IOException, ExecutionException, InterruptedException {
-        ExecutorService threads = Executors.newFixedThreadPool(size);
+    private void train() throws IOException, ExecutionException, InterruptedException {
+        var unused = clientResponse(); // the certificates exist
+        List<Callable<MetaStoreServer>> cluster = cluster();
+        load(cluster, ROUNDS_PER_MEMBER);
+        load(cluster, ROUNDS_AFTER_RESTART);
+        load(List.of(this::startSingleMember), ROUNDS_ALONE);
+    }
+
+    private void load(List<Callable<MetaStoreServer>> starts, int rounds)
+            throws IOException, ExecutionException, InterruptedException {
         List<MetaStoreServer> members = new ArrayList<>();
         try {
-            start(members(size, "http"), members);
-            List<Future<Long>> loads = new ArrayList<>();
-            for (MetaStoreServer member : members) {
-                loads.add(threads.submit(() -> load(member, seconds)));
+            start(starts, members);
+            String urls = members.stream()
+                    .map(member -> member.clientUrls().get(0).toString())
+                    .collect(Collectors.joining(" "));
+            client.outputWriter(StandardCharsets.US_ASCII)
+                    .append(rounds + " " + urls + "\n")
+                    .flush();
+            if (clientResponse() == 0) {
+                throw new IOException("no request succeeded");
             }
-            long succeeded = 0;
-            for (Future<Long> load : loads) {
-                succeeded += load.get();
-            }
-            return succeeded;
         } finally {
             members.forEach(MetaStoreServer::close);
-            threads.shutdownNow();
         }
     }
 
-    /** Runs no load, to keep TLS out of the method profiles: most members do not use it. */
-    private void startWithTls() throws IOException, ExecutionException, InterruptedException {
-        List<MetaStoreServer> members = new ArrayList<>();
-        try {
-            start(members(2, "https"), members);
-        } finally {
-            members.forEach(MetaStoreServer::close);
+    private long clientResponse() throws IOException, InterruptedException {
+        String line = client.inputReader(StandardCharsets.US_ASCII).readLine();
+        if (line == null) {
+            throw new IOException("the client exited with code " + client.waitFor());
         }
+        return Long.parseLong(line);
     }
 
     /** Starts the members concurrently, because each waits for a quorum. */
@@ -117,7 +111,7 @@ final class TrainingRun {
                 try {
                     started.add(member.get());
                 } catch (ExecutionException failure) {
-                    failed = failure; // the others are to be closed all the same
+                    failed = failure; // the caller must still close the members that started
                 }
             }
             if (failed != null) {
@@ -128,71 +122,83 @@ final class TrainingRun {
         }
     }
 
-    /** Runs the client in its own process. Client use of shared gRPC code would skew the profiles and slow the server. */
-    private static long load(MetaStoreServer member, long seconds) throws IOException, InterruptedException {
+    private static Process startClient(Path directory) throws IOException {
         ProcessBuilder process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-Xmx64m",
+                        "-Djava.library.path=" + System.getProperty("java.library.path"),
                         // JVM log lines would precede the result on standard output.
                         "-Xlog:disable",
                         "-Xlog:all=warning:stderr",
                         "-Dcom.google.protobuf.use_unsafe_pre22_gencode=true",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Main.class.getName(),
-                        TrainingClient.NAME,
-                        member.clientEndpoints().get(0),
-                        Long.toString(seconds))
+                        TrainingClient.class.getName(),
+                        directory.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
-        if (Runtime.version().feature() >= 24) { // as in the launcher: else the JVM warns of what libraries do
+        if (Runtime.version().feature() >= 24) { // as in the launcher, to suppress warnings about libraries
             process.command()
                     .addAll(1, List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
         }
-        Process client = process.start();
-        try (BufferedReader output = client.inputReader(StandardCharsets.US_ASCII)) {
-            String succeeded = output.readLine();
-            if (succeeded == null) {
-                throw new IOException("the client exited with code " + client.waitFor());
-            }
-            return Long.parseLong(succeeded);
-        } finally {
-            client.destroyForcibly().waitFor();
-        }
+        return process.start();
     }
 
-    /** @param scheme the scheme of the peer URLs */
-    private List<Callable<MetaStoreServer>> members(int size, String scheme) throws IOException {
+    /** Uses a configuration file, auto TLS and the audit log, so that their classes are in the cache too. */
+    private MetaStoreServer startSingleMember() throws IOException, StartException {
+        Path file = Files.writeString(directory.resolve("config.yaml"), "name: single\nmemory-budget: 0\n");
+        var unused = ConfiguredBudget.of(List.of("--config-file=" + file));
+        String url = freeUrls(1).get(0);
+        return member("single", url, "single=" + url)
+                .option(Flag.PEER_AUTO_TLS, "true")
+                .option(Flag.AUDIT_LOG, directory.resolve("audit.log").toString())
+                .build()
+                .start();
+    }
+
+    private List<Callable<MetaStoreServer>> cluster() throws IOException {
         Map<String, String> peerUrls = new LinkedHashMap<>();
-        for (String url : freeUrls(size, scheme)) {
-            peerUrls.put(size + "-" + (peerUrls.size() + 1), url);
+        for (String url : freeUrls(3)) {
+            peerUrls.put("m" + peerUrls.size(), url);
         }
         String all = peerUrls.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
-        // Train with and without an audit log: the JIT treats a branch that it has not seen as rare.
-        String auditLog = size == 1 ? directory.resolve("audit.log").toString() : "";
+        TrainingCertificates tls = new TrainingCertificates(directory);
         List<Callable<MetaStoreServer>> members = new ArrayList<>();
-        peerUrls.forEach((name, url) -> members.add(() -> MetaStoreServer.builder()
-                .name(name)
-                .dataDir(directory.resolve(name))
-                .option(Flag.LISTEN_PEER_URLS, url)
-                .option(Flag.INITIAL_ADVERTISE_PEER_URLS, url)
-                .option(Flag.INITIAL_CLUSTER, all)
-                .option(Flag.PEER_AUTO_TLS, Boolean.toString(scheme.equals("https")))
-                .option(Flag.AUDIT_LOG, auditLog)
+        peerUrls.forEach((name, url) -> members.add(() -> member(name, url, all)
+                .option(Flag.LISTEN_CLIENT_URLS, "https://127.0.0.1:0")
+                .option(Flag.ADVERTISE_CLIENT_URLS, "https://127.0.0.1:0")
+                .option(Flag.CERT_FILE, tls.certificate().toString())
+                .option(Flag.KEY_FILE, tls.key().toString())
+                .option(Flag.TRUSTED_CA_FILE, tls.ca().toString())
+                .option(Flag.CLIENT_CERT_AUTH, "true")
+                .option(Flag.PEER_CERT_FILE, tls.certificate().toString())
+                .option(Flag.PEER_KEY_FILE, tls.key().toString())
+                .option(Flag.PEER_TRUSTED_CA_FILE, tls.ca().toString())
+                .option(Flag.PEER_CLIENT_CERT_AUTH, "true")
+                .option(Flag.SNAPSHOT_COUNT, "3000")
                 .build()
                 .start()));
         return members;
     }
 
+    private MetaStoreServer.Builder member(String name, String peerUrl, String cluster) {
+        return MetaStoreServer.builder()
+                .name(name)
+                .dataDir(directory.resolve(name))
+                .option(Flag.LISTEN_PEER_URLS, peerUrl)
+                .option(Flag.INITIAL_ADVERTISE_PEER_URLS, peerUrl)
+                .option(Flag.INITIAL_CLUSTER, cluster);
+    }
+
     /** Members must know each other's ports before any of them listens. */
-    private static List<String> freeUrls(int count, String scheme) throws IOException {
+    private static List<String> freeUrls(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < count; i++) {
                 sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
             }
             return sockets.stream()
-                    .map(socket -> scheme + "://127.0.0.1:" + socket.getLocalPort())
+                    .map(socket -> "https://127.0.0.1:" + socket.getLocalPort())
                     .toList();
         } finally {
             for (ServerSocket socket : sockets) {

@@ -15,8 +15,6 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
-import io.metastore.server.process.Eventually;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,22 +64,21 @@ class TrainingLoadTest {
         ManagedChannel channel =
                 InProcessChannelBuilder.forName("training-load-test").build();
         try {
-            return new TrainingLoad(channel, 1).run();
+            return new TrainingLoad(channel, 100).run();
         } finally {
             channel.shutdownNow();
             server.shutdownNow().awaitTermination();
         }
     }
 
-    /** On a busy machine a second may be over before twenty have failed. */
     @Test
-    void goesOnAfterRequestsThatFail() {
-        assertThat(Eventually.holds(Duration.ofSeconds(20), () -> train(new Keys(20)) > 0))
-                .isTrue();
+    void continuesAfterFailedRequests() throws Exception {
+        // Four further rounds can fail, because they need services that this server lacks.
+        assertThat(train(new Keys(20))).isBetween(76L, 80L);
     }
 
     @Test
-    void tellsThatNothingSucceeded() throws Exception {
+    void reportsThatNothingSucceeded() throws Exception {
         assertThat(train(new Keys(Integer.MAX_VALUE))).isZero();
     }
 }

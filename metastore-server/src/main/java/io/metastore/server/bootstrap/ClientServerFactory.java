@@ -171,7 +171,7 @@ final class ClientServerFactory {
                                 new CallMetrics(
                                         instrumentation.metrics(),
                                         config.monitoring().extensiveMetrics()),
-                                new SlowCalls(config.slow(), instrumentation.slowApplies(), instrumentation.clock()),
+                                new SlowCalls(config.slow(), instrumentation.slowApplies()),
                                 instrumentation.requests(),
                                 callers.auditor(),
                                 traffic)),

@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Owns a member's executors and names each thread after its role. A thread starts with its first task. */
 final class MemberThreads implements AutoCloseable {
     private static final int ADMIN_QUEUE = 64;
+    private static final long GRID_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final String prefix;
     private final Thread.UncaughtExceptionHandler onDeath;
@@ -77,7 +78,7 @@ final class MemberThreads implements AutoCloseable {
      * otherwise look healthy without it.
      */
     void repeat(Duration pause, Runnable task) {
-        var unused = timer.scheduleWithFixedDelay(
+        var unused = timer.schedule(
                 () -> {
                     try {
                         task.run();
@@ -85,10 +86,19 @@ final class MemberThreads implements AutoCloseable {
                         onDeath.uncaughtException(Thread.currentThread(), failure);
                         throw failure;
                     }
+                    repeat(pause, task); // after close, the timer rejects this
                 },
-                pause.toNanos(),
-                pause.toNanos(),
+                alignedDelay(pause.toNanos()),
                 TimeUnit.NANOSECONDS);
+    }
+
+    /** Rounds the due time to a common grid, so that one wake-up runs many tasks. */
+    private static long alignedDelay(long pause) {
+        long grid = pause % GRID_NANOS == 0 ? GRID_NANOS : GRID_NANOS / 2;
+        if (pause % grid != 0) {
+            return pause;
+        }
+        return pause + grid / 2 - Math.floorMod(System.nanoTime() + grid / 2, grid);
     }
 
     ThreadFactory factory(String role) {

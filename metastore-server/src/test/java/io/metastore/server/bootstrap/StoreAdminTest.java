@@ -8,7 +8,6 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
-import io.metastore.server.diagnostics.slowlog.RoughClock;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
@@ -52,8 +51,7 @@ class StoreAdminTest {
             var own = new OwnProposals(1);
             var metrics = new RequestMetrics(new Metrics());
             var quota = state.quota(0);
-            var applier =
-                    new Applier(state, quota, own, new SlowApplies(BOUND, new RoughClock()), metrics, Long.MAX_VALUE);
+            var applier = new Applier(state, quota, own, new SlowApplies(BOUND), metrics, Long.MAX_VALUE);
             var config = RaftConfig.of("wipe", 1, List.of(1L), dir).withTransport(new InProcessNetwork());
             try (RaftNode raft = RaftNode.start(config, applier, (what, cause) -> {});
                     Proposer proposer = new Proposer(

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
-import io.metastore.server.diagnostics.slowlog.RoughClock;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
@@ -66,7 +65,7 @@ class DefragmenterTest {
     }
 
     private RaftNode start(StateMachine state) throws Exception {
-        var slow = new SlowApplies(Duration.ofSeconds(1), new RoughClock());
+        var slow = new SlowApplies(Duration.ofSeconds(1));
         var metrics = new RequestMetrics(new Metrics());
         RaftNode raft = RaftNode.start(
                 RaftConfig.of("defrag", 1, List.of(1L), dir).withTransport(new InProcessNetwork()),

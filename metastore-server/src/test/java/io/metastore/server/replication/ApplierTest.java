@@ -7,7 +7,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.raft.CommittedEntry;
-import io.metastore.server.diagnostics.slowlog.RoughClock;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
@@ -159,12 +158,7 @@ class ApplierTest {
 
     private Applier applierOf(StateMachine state, Quota quota, long maxAnswerBytes) {
         return new Applier(
-                state,
-                quota,
-                new OwnProposals(SELF),
-                new SlowApplies(Duration.ofSeconds(1), new RoughClock()),
-                metrics,
-                maxAnswerBytes);
+                state, quota, new OwnProposals(SELF), new SlowApplies(Duration.ofSeconds(1)), metrics, maxAnswerBytes);
     }
 
     private CommittedEntry entry(long index, Command command, Executor origin, Consumer<Outcome> client) {

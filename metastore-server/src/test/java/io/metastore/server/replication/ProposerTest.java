@@ -10,7 +10,6 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.raft.InProcessNetwork;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
-import io.metastore.server.diagnostics.slowlog.RoughClock;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
@@ -46,7 +45,7 @@ class ProposerTest {
     private final OwnProposals own = new OwnProposals(SELF);
 
     private RaftNode start(StateMachine state) throws Exception {
-        SlowApplies slow = new SlowApplies(Duration.ofSeconds(1), new RoughClock());
+        SlowApplies slow = new SlowApplies(Duration.ofSeconds(1));
         return RaftNode.start(
                 RaftConfig.of("two", SELF, List.of(SELF, AWAY), dir).withTransport(new InProcessNetwork()),
                 new Applier(state, state.quota(0), own, slow, metrics, Long.MAX_VALUE),

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,21 +24,19 @@ public final class SlowApplies {
 
     private final Duration threshold;
     private final long thresholdNanos;
-    private final LongSupplier clock;
     private final SlowLog log = new SlowLog();
     private final LongAdder slow = new LongAdder();
 
-    public SlowApplies(Duration threshold, RoughClock clock) {
+    public SlowApplies(Duration threshold) {
         this.threshold = threshold;
         this.thresholdNanos = threshold.toNanos();
-        this.clock = clock.orBetterFor(threshold);
     }
 
     /**
      * Returns the start time for a measurement.
      */
     public long now() {
-        return clock.getAsLong();
+        return System.nanoTime();
     }
 
     /**
@@ -53,7 +50,7 @@ public final class SlowApplies {
      * Records the execution of an entry's commands and returns the current time.
      */
     public long executed(long since, List<Command> commands) {
-        long now = clock.getAsLong();
+        long now = System.nanoTime();
         if (now - since > thresholdNanos) {
             tell(now - since, "", text(commands), "");
         }
@@ -64,7 +61,7 @@ public final class SlowApplies {
      * Records the write of a batch of applied entries.
      */
     public void written(long since, int entries) {
-        long took = clock.getAsLong() - since;
+        long took = System.nanoTime() - since;
         if (took > thresholdNanos) {
             tell(took, "write of a batch ", "entries:" + entries, "");
         }

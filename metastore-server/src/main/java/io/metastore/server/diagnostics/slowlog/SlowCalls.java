@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.IntToLongFunction;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,15 +30,13 @@ public final class SlowCalls {
 
     private final long thresholdNanos;
     private final long leastNanos;
-    private final LongSupplier clock;
     private final SlowApplies applies;
     private final SlowLog log = new SlowLog();
 
-    public SlowCalls(SlowThresholds thresholds, SlowApplies applies, RoughClock clock) {
+    public SlowCalls(SlowThresholds thresholds, SlowApplies applies) {
         Duration least = thresholds.call().compareTo(thresholds.apply()) < 0 ? thresholds.call() : thresholds.apply();
         this.thresholdNanos = thresholds.call().toNanos();
         this.leastNanos = least.toNanos();
-        this.clock = clock.orBetterFor(least);
         this.applies = applies;
     }
 
@@ -47,7 +44,7 @@ public final class SlowCalls {
      * Returns the timestamp to record when a request arrives.
      */
     public long now() {
-        return clock.getAsLong();
+        return System.nanoTime();
     }
 
     /**
@@ -79,7 +76,7 @@ public final class SlowCalls {
 
     /** Records a call with a response, whose integer fields are read by number only if the call is logged. */
     public void ended(long since, Call call, long responseBytes, IntToLongFunction responseFields) {
-        long took = clock.getAsLong() - since;
+        long took = System.nanoTime() - since;
         if (took > leastNanos) {
             tell(took, call, responseBytes, responseFields);
         }

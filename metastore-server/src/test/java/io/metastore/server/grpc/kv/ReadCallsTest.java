@@ -20,7 +20,6 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.auth.NoTokens;
 import io.metastore.server.config.SlowThresholds;
-import io.metastore.server.diagnostics.slowlog.RoughClock;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.diagnostics.slowlog.SlowCalls;
 import io.metastore.server.grpc.auth.Access;
@@ -58,13 +57,12 @@ class ReadCallsTest {
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
     private final Deque<Runnable> readers = new ArrayDeque<>();
-    private final RoughClock clock = new RoughClock();
     private final ResponseBudget budget = new ResponseBudget(100_000);
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
             budget,
             new CallMetrics(new Metrics(), false),
-            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),
+            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
             null);
     private final ReadCalls reads = new ReadCalls(
             state.store(),

@@ -11,7 +11,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.SlowThresholds;
-import io.metastore.server.diagnostics.slowlog.RoughClock;
 import io.metastore.server.diagnostics.slowlog.SlowApplies;
 import io.metastore.server.diagnostics.slowlog.SlowCalls;
 import io.metastore.server.grpc.interceptor.CallChecks;
@@ -35,14 +34,13 @@ class UnaryCallsTest {
                             EncodedResponse.MARSHALLER)
                     .build();
 
-    private final RoughClock clock = new RoughClock();
     private boolean leaderKnown = true;
     private boolean learner;
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
             new ResponseBudget(100_000),
             new CallMetrics(new Metrics(), false),
-            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG, clock), clock),
+            new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
             null);
 
     /** A call whose client reads nothing until its end is told. */

@@ -20,23 +20,27 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.backup.continuous.BackupCommand;
+import io.metastore.server.config.ServerConfig.StorageEngine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.tukaani.xz.XZInputStream;
 
-/** Opens data directories that commit 6299a404 left after a clean shutdown and after a kill. */
+/** Opens data directories and backups that releases wrote. {@code released/expected.txt} describes them. */
 @Timeout(120)
 class ReleasedDataTest {
     private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
@@ -45,13 +49,13 @@ class ReleasedDataTest {
     Path directory;
 
     @ParameterizedTest
-    @ValueSource(strings = {"clean", "killed"})
-    void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample) throws Exception {
+    @CsvSource({"clean, ROCKSDB", "killed, ROCKSDB", "a10d2fc2-rocksdb, ROCKSDB", "a10d2fc2-memory, MEMORY"})
+    void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample);
         Map<String, String> expected = expected(sample);
 
-        withMember(channel -> assertThat(state(channel)).isEqualTo(expected));
-        withMember(channel -> {
+        withMember("default.etcd", engine, channel -> assertThat(state(channel)).isEqualTo(expected));
+        withMember("default.etcd", engine, channel -> {
             assertThat(state(channel)).isEqualTo(expected);
             var put = KVGrpc.newBlockingStub(channel)
                     .put(PutRequest.newBuilder()
@@ -61,9 +65,28 @@ class ReleasedDataTest {
         });
     }
 
-    private void withMember(Consumer<Channel> check) throws Exception {
+    @Test
+    void backupFormat1VerifiesAndRestores() throws Exception {
+        unpack("a10d2fc2-rocksdb");
+        String backup = directory.resolve("backup").toString();
+
+        backup("verify", backup);
+        backup("restore", backup, "--to-revision=23", "--data-dir=" + directory.resolve("restored"));
+
+        Map<String, String> expected = expected("a10d2fc2-backup");
+        withMember("restored", StorageEngine.ROCKSDB, channel -> assertThat(state(channel))
+                .isEqualTo(expected));
+    }
+
+    private static void backup(String... arguments) {
+        assertThat(BackupCommand.run(List.of(arguments), System.out, System.err))
+                .isZero();
+    }
+
+    private void withMember(String dataDir, StorageEngine engine, Consumer<Channel> check) throws Exception {
         try (MetaStoreServer server = MetaStoreServer.builder()
-                .dataDir(directory.resolve("default.etcd"))
+                .dataDir(directory.resolve(dataDir))
+                .engine(engine)
                 .build()
                 .start()) {
             ManagedChannel channel = server.channel();

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.io.Resources;
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.backup.OfflineCommand;
 import io.metastore.server.backup.SnapshotCommand;
+import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
@@ -42,11 +44,17 @@ class ReleasedInterfacesTest {
             ByteArrayOutputStream help = new ByteArrayOutputStream();
             PrintStream out = new PrintStream(help, true, UTF_8);
             List<String> line = List.of(words.get(1), "--help");
-            assertThat(words.get(0)).isIn(SnapshotCommand.NAME, StatsCommand.NAME);
 
-            int exitCode = words.get(0).equals(SnapshotCommand.NAME)
-                    ? SnapshotCommand.run(line, out, out)
-                    : StatsCommand.run(line, out, out);
+            int exitCode =
+                    switch (words.get(0)) {
+                        case SnapshotCommand.NAME -> SnapshotCommand.run(line, out, out);
+                        case StatsCommand.NAME -> StatsCommand.run(line, out, out);
+                        case BackupCommand.NAME -> BackupCommand.run(line, out, out);
+                        default -> {
+                            assertThat(OfflineCommand.NAMES).contains(words.get(0));
+                            yield OfflineCommand.run(List.of(words.get(0), "--help"), out, out);
+                        }
+                    };
 
             assertThat(exitCode).as("%s", words).isZero();
             assertThat(help.toString(UTF_8).split("[^\\w-]+")).containsAll(words);
@@ -59,11 +67,14 @@ class ReleasedInterfacesTest {
                 .dataDir(directory)
                 .engine(StorageEngine.MEMORY)
                 .option(Flag.TRAFFIC_SAMPLING, "16")
+                .option(Flag.ENABLE_CONSOLE, "true")
                 .build()
                 .start()) {
             assertThat(isServed(server, "POST", "/v3/kv/missing")).isFalse();
             assertThat(isServed(server, "GET", "/metastore/stats/missing")).isFalse();
             assertThat(isServed(server, "GET", "/missing")).isFalse();
+            assertThat(isServed(server, "POST", "/console/api/missing")).isFalse();
+            assertThat(isServed(server, "POST", "/console/v3/missing")).isFalse();
             for (List<String> route : released("route")) {
                 assertThat(isServed(server, route.get(0), route.get(1)))
                         .as("%s", route)
@@ -79,8 +90,10 @@ class ReleasedInterfacesTest {
             }
             // The timeout closes streams. A served route returns 404 too, with etcd's text, for a missing lease or
             // member.
-            var response = http.exchange(method, path, Map.of("Grpc-Timeout", "300m"), "{}".getBytes(UTF_8));
+            var response = http.exchange(
+                    method, path, Map.of("Grpc-Timeout", "300m", "X-MetaStore-Console", "1"), "{}".getBytes(UTF_8));
             return response.status() != 501
+                    && response.status() != 403
                     && (response.status() != 404 || response.body().contains("etcdserver:"));
         }
     }

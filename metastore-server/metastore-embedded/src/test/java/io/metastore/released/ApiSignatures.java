@@ -1,4 +1,4 @@
-package io.metastore.server.released;
+package io.metastore.released;
 
 import com.google.common.reflect.ClassPath;
 import com.google.common.reflect.TypeToken;
@@ -22,14 +22,15 @@ import java.util.stream.Stream;
 
 /** Describes a Java type as the facts that a program may rely on. A compatible change keeps every fact. */
 public final class ApiSignatures {
-    private static final Pattern RELEASED = Pattern.compile("io\\.metastore\\.(api|raft|storage|testing)\\..*");
+    private static final Pattern RELEASED =
+            Pattern.compile("io\\.metastore\\.(api|raft|storage|testing|embedded)\\..*");
     private static final Pattern OWN_TYPE = Pattern.compile("io\\.metastore\\.[\\w.$]+");
 
     private ApiSignatures() {}
 
     /**
-     * Prints the content of {@code released/api.txt.gz}. Run it at a release, with the release's jars and JUnit on the
-     * class path and no other test classes.
+     * Prints the content of {@code released/api.txt.gz}. Run it at a release, with the release's unshaded jars and JUnit on
+     * the class path and no other test classes.
      */
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
         Deque<String> pending = new ArrayDeque<>(List.of(MetaStoreServer.class.getName()));

@@ -1,4 +1,4 @@
-package io.metastore.server.released;
+package io.metastore.released;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 
+/** Covers commits 6299a404 and a10d2fc2. It lives here because this module depends on all other libraries. */
 class ReleasedApiTest {
     @Test
     void everyReleasedTypeAndMemberStillExists() throws IOException {
@@ -19,6 +20,10 @@ class ReleasedApiTest {
             List<String> released = new String(in.readAllBytes(), UTF_8).lines().toList();
 
             assertThat(released.size()).isGreaterThan(10_000);
+            assertThat(released)
+                    .contains(
+                            "io.metastore.embedded.MetaStore is a class",
+                            "io.metastore.storage.mvcc.KeyBrowser is a class");
             assertThat(broken(released))
                     .as("released API that was removed or changed")
                     .isEmpty();

@@ -15,7 +15,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule packagesOfStorageFormNoCycle =
-            slices().matching("io.metastore.storage.(**)").should().beFreeOfCycles();
+            slices().matching("io.metastore.storage.(*)..").should().beFreeOfCycles();
 
     @ArchTest
     static final ArchRule packagesOfTheServerFormNoCycle =

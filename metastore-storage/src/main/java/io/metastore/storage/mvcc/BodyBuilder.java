@@ -1,5 +1,8 @@
 package io.metastore.storage.mvcc;
 
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.SingleBody;
+import io.metastore.storage.mvcc.internal.record.Varints;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Arrays;
@@ -54,7 +57,7 @@ public final class BodyBuilder {
 
     /** The marshaled KeyValue of a live head. */
     public BodyBuilder message(int field, Head head) {
-        Head full = head.full();
+        KeyVersion full = head.stored.full();
         return message(field, full.buffer(), full.offset(), full.keyValueLength());
     }
 
@@ -92,7 +95,7 @@ public final class BodyBuilder {
         return this;
     }
 
-    BodyBuilder raw(byte[] fields, int offset, int length) {
+    public BodyBuilder raw(byte[] fields, int offset, int length) {
         append(fields, offset, length);
         return this;
     }

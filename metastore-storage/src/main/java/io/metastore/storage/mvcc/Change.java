@@ -1,5 +1,7 @@
 package io.metastore.storage.mvcc;
 
+import io.metastore.storage.mvcc.internal.record.KeyValues;
+
 /**
  * One key change, as stored in history and sent to watchers.
  * <p>{@code keyValue} is the marshaled {@code mvccpb.KeyValue}, with only the key for a tombstone.

@@ -1,6 +1,7 @@
 package io.metastore.storage.mvcc;
 
 import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.mvcc.internal.record.Meta;
 
 /**
  * The progress of compaction.

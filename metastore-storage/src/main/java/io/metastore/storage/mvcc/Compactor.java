@@ -1,6 +1,13 @@
 package io.metastore.storage.mvcc;
 
 import io.metastore.storage.engine.EngineException;
+import io.metastore.storage.mvcc.internal.compaction.Erasure;
+import io.metastore.storage.mvcc.internal.compaction.Erasure.Job;
+import io.metastore.storage.mvcc.internal.compaction.Hashes;
+import io.metastore.storage.mvcc.internal.compaction.KvHasher;
+import io.metastore.storage.mvcc.internal.record.Meta;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -24,10 +31,8 @@ public final class Compactor implements AutoCloseable {
     /** Erased records that are worth a flush: the engine drops them from files only, and until then each walk passes over them. */
     private static final long MANY_ERASED = 20_000;
 
-    /** A compaction to do: from one compact revision (-1: none) to the next. */
-    record Job(long from, long to, boolean hashed) {}
-
-    private final MvccStore store;
+    private final StoreState store;
+    private final Hashes hashes;
     private volatile CompactionObserver observer = CompactionObserver.NONE;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
@@ -38,7 +43,8 @@ public final class Compactor implements AutoCloseable {
     private boolean closed;
     private @Nullable Thread thread;
 
-    Compactor(MvccStore store) {
+    Compactor(StoreState store, Hashes hashes) {
+        this.hashes = hashes;
         this.store = store;
         findUnfinished();
     }
@@ -207,7 +213,7 @@ public final class Compactor implements AutoCloseable {
 
     /** What the hash needs is there only until the erasing begins. */
     private KvHash hashBefore(Job job) {
-        KvHasher hasher = new KvHasher(store, store.settledContent(), job.from(), job.to());
+        KvHasher hasher = new KvHasher(ReadTxn.begin(store), job.from(), job.to());
         return new KvHash(hasher.hashCompaction(), job.from(), job.to());
     }
 
@@ -269,7 +275,7 @@ public final class Compactor implements AutoCloseable {
             }
             jobs.remove();
             if (hash != null) {
-                store.hashes().put(hash);
+                hashes.put(hash);
             }
             finished = job.to();
         } finally {

@@ -5,6 +5,14 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.cache.RecordCache;
+import io.metastore.storage.mvcc.internal.count.KeyCounts;
+import io.metastore.storage.mvcc.internal.record.History;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.Meta;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.record.SizeAccount;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -23,7 +31,7 @@ public final class HistoryImport {
     private final LeaseListener leases;
     private final CurrentKeys keys;
     private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
-    private final Map<Key, Head> pending = new LinkedHashMap<>();
+    private final Map<Key, KeyVersion> pending = new LinkedHashMap<>();
     private long lastMain;
     private long lastSub = -1;
     private long bytesInUse;
@@ -63,7 +71,7 @@ public final class HistoryImport {
         lastSub = sub;
         KeyValue parsed = parse(main, tombstone, keyValue);
         Key key = Key.of(parsed.getKey());
-        Head before = pending.get(key);
+        KeyVersion before = pending.get(key);
         if (before == null) {
             before = keys.newestForWriter(key);
         }
@@ -76,7 +84,7 @@ public final class HistoryImport {
                 superseded == null ? 0 : superseded.sub(),
                 superseded == null ? 0 : superseded.keyValueBytes(),
                 keyValue.length);
-        Head head = Head.parse(key, record, keyValue, 0);
+        KeyVersion head = KeyVersion.parse(key, record, keyValue, 0);
         batch.put(Bucket.REV, History.key(main, sub), scratch, record.encodeHeader(scratch), keyValue);
         pending.put(key, head);
         bytesInUse += record.cost();
@@ -100,7 +108,7 @@ public final class HistoryImport {
         if (marks.finished() >= 0) {
             Meta.FINISHED_COMPACTION.put(batch, marks.finished());
         }
-        DbSize.write(batch, bytesInUse, bytesInUse);
+        SizeAccount.write(batch, bytesInUse, bytesInUse);
         count(Math.max(1, Math.max(lastMain, Math.max(marks.scheduled(), marks.finished()))));
         write();
     }

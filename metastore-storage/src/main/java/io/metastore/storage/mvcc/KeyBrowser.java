@@ -1,5 +1,14 @@
 package io.metastore.storage.mvcc;
 
+import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.count.BlockCopy;
+import io.metastore.storage.mvcc.internal.count.KeyCounts;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.HeadSource;
+import io.metastore.storage.mvcc.internal.txn.PublishedView;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,10 +43,10 @@ public final class KeyBrowser {
      */
     public record Page(List<Child> children, @Nullable Key next) {}
 
-    private final MvccStore store;
+    private final StoreState state;
 
     public KeyBrowser(MvccStore store) {
-        this.store = store;
+        this.state = store.state();
     }
 
     /**
@@ -52,16 +61,16 @@ public final class KeyBrowser {
             throw new IllegalArgumentException("limit must be positive: " + limit);
         }
         List<KeyRange> level = intersect(visible, KeyRange.ofPrefix(prefix));
-        return store.read(current -> {
-            PublishedView view = new PublishedView(store, current.revision(), current.revision());
+        return ReadTxn.run(state, txn -> {
+            PublishedView view = new PublishedView(txn, txn.revision());
             List<Child> children = new ArrayList<>();
             long nameBytes = 0;
-            Head head = seek(view, level, from);
+            KeyVersion head = seek(view, level, from);
             while (head != null) {
                 Key subtree = subtreeOf(head.key(), prefix.length(), delimiter);
                 Child child = subtree == null
                         ? new Child(head.key(), false, 1, head.keyValueLength(), true)
-                        : measure(view, subtree, level);
+                        : measure(txn, view, subtree, level);
                 children.add(child);
                 nameBytes += child.name().length();
                 Key end = subtree == null
@@ -78,17 +87,17 @@ public final class KeyBrowser {
 
     /** The revision that deleted the key; 0 if the key is live or has no tombstone. */
     public long deletionRevision(Key key) {
-        return store.read(view -> {
-            Head newest = store.keys().newestMetadata(key);
+        return ReadTxn.run(state, txn -> {
+            KeyVersion newest = txn.keys().newestMetadata(key);
             long revision =
                     newest != null && newest.isTombstone() ? newest.record().main() : 0;
-            return revision <= view.revision() ? revision : 0;
+            return revision <= txn.revision() ? revision : 0;
         });
     }
 
-    private static @Nullable Head seek(PublishedView view, List<KeyRange> ranges, Key from) {
+    private static @Nullable KeyVersion seek(PublishedView view, List<KeyRange> ranges, Key from) {
         for (KeyRange range : intersect(ranges, new KeyRange(from, null))) {
-            Head head = view.heads(range, false).next();
+            KeyVersion head = view.heads(range, false).next();
             if (head != null) {
                 return head;
             }
@@ -96,14 +105,14 @@ public final class KeyBrowser {
         return null;
     }
 
-    private Child measure(PublishedView view, Key prefix, List<KeyRange> visible) {
+    private static Child measure(ReadTxn txn, PublishedView view, Key prefix, List<KeyRange> visible) {
         long keys = 0;
         long bytes = 0;
         boolean exact = true;
         for (KeyRange range : intersect(visible, KeyRange.ofPrefix(prefix))) {
             HeadSource.Heads heads = view.heads(range, false);
             LongSummaryStatistics sizes = new LongSummaryStatistics();
-            Head head = heads.next();
+            KeyVersion head = heads.next();
             for (; head != null && sizes.getCount() < MAX_MEASURED_KEYS; head = heads.next()) {
                 sizes.accept(head.keyValueLength());
             }
@@ -113,7 +122,7 @@ public final class KeyBrowser {
                 KeyRange rest = new KeyRange(head.key(), range.end());
                 long count = view.count(rest);
                 keys += count;
-                bytes += Math.round(count * sampleMeanSize(rest, sizes.getAverage()));
+                bytes += Math.round(count * sampleMeanSize(txn, rest, sizes.getAverage()));
                 exact = false;
             }
         }
@@ -121,8 +130,8 @@ public final class KeyBrowser {
     }
 
     /** Samples evenly spaced blocks. Returns {@code fallback} if it finds only tombstones. */
-    private double sampleMeanSize(KeyRange range, double fallback) {
-        BlockCopy blocks = store.counts().copy(range, store::currentRevision);
+    private static double sampleMeanSize(ReadTxn txn, KeyRange range, double fallback) {
+        BlockCopy blocks = txn.copyCounts(range);
         LongSummaryStatistics sizes = new LongSummaryStatistics();
         int stride = 1 + blocks.size() / SAMPLED_BLOCKS;
         for (int block = stride / 2; block < blocks.size(); block += stride) {
@@ -130,9 +139,9 @@ public final class KeyBrowser {
             if (part.isEmpty()) {
                 continue;
             }
-            try (CurrentKeys.Scan scan = store.keys().scan(part, false)) {
+            try (CurrentKeys.Scan scan = txn.keys().scan(part, false)) {
                 for (int i = 0; i < SAMPLES_PER_BLOCK && scan.next(); i++) {
-                    store.checkSettled();
+                    txn.checkSettled();
                     RecordHeader record = scan.record();
                     if (!record.tombstone()) {
                         sizes.accept(record.keyValueBytes());

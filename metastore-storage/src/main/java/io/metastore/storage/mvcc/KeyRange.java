@@ -55,11 +55,11 @@ public record KeyRange(Key start, @Nullable Key end) {
         return end != null && start.compareTo(end) >= 0;
     }
 
-    boolean endsAfter(Key key) {
+    public boolean endsAfter(Key key) {
         return end == null || key.compareTo(end) < 0;
     }
 
-    KeyRange intersect(KeyRange that) {
+    public KeyRange intersect(KeyRange that) {
         return new KeyRange(
                 start.compareTo(that.start) >= 0 ? start : that.start,
                 that.end != null && endsAfter(that.end) ? that.end : end);

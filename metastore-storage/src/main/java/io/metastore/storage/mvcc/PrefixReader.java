@@ -1,5 +1,10 @@
 package io.metastore.storage.mvcc;
 
+import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.count.BlockCopy;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -22,7 +27,7 @@ public final class PrefixReader {
 
     private static final Duration MAX_TIME = Duration.ofSeconds(5);
 
-    private final MvccStore store;
+    private final StoreState state;
     private final LongSupplier nanoTime;
     private final int maxBlocks;
 
@@ -31,7 +36,7 @@ public final class PrefixReader {
     }
 
     PrefixReader(MvccStore store, LongSupplier nanoTime, int maxBlocks) {
-        this.store = store;
+        this.state = store.state();
         this.nanoTime = nanoTime;
         this.maxBlocks = maxBlocks;
     }
@@ -41,15 +46,15 @@ public final class PrefixReader {
      * is restored meanwhile.
      */
     public PrefixReport read(PrefixQuery query) {
-        return store.read(view -> {
+        return ReadTxn.run(state, txn -> {
             KeyRange range = KeyRange.ofPrefix(query.below());
-            // Of the view's revision or a later one: the mark cannot pass it without passing the view.
-            BlockCopy blocks = store.counts().copy(range, store::currentRevision);
-            return read(query, range, blocks);
+
+            BlockCopy blocks = txn.copyCounts(range);
+            return read(txn, query, range, blocks);
         });
     }
 
-    private PrefixReport read(PrefixQuery query, KeyRange range, BlockCopy blocks) {
+    private PrefixReport read(ReadTxn txn, PrefixQuery query, KeyRange range, BlockCopy blocks) {
         int[] levels = commonLevels(query, range, blocks);
         BitSet chosen = choose(query, blocks, levels);
         PrefixTally tally = new PrefixTally(query);
@@ -62,7 +67,7 @@ public final class PrefixReader {
             boolean edge = levels[block] < 0;
             boolean inTime = nanoTime.getAsLong() - since < MAX_TIME.toNanos();
             if (edge || (inTime && chosen.get(block))) {
-                look(blocks, block, range, tally);
+                look(txn, blocks, block, range, tally);
                 continue;
             }
             if (levels[block] < query.depth()) {
@@ -143,16 +148,16 @@ public final class PrefixReader {
         return Math.max(1, (blocks + atMost - 1) / atMost);
     }
 
-    private void look(BlockCopy blocks, int block, KeyRange range, PrefixTally tally) {
+    private static void look(ReadTxn txn, BlockCopy blocks, int block, KeyRange range, PrefixTally tally) {
         Key start = blocks.start(block).compareTo(range.start()) < 0 ? range.start() : blocks.start(block);
         Key end = isBehind(blocks.end(block), range.end()) ? range.end() : blocks.end(block);
-        try (CurrentKeys.Scan scan = store.keys().scan(new KeyRange(start, end), false)) {
+        try (CurrentKeys.Scan scan = txn.keys().scan(new KeyRange(start, end), false)) {
             while (scan.next()) {
-                store.checkSettled();
+                txn.checkSettled();
                 RecordHeader record = scan.record();
                 boolean isAlive = record.main() <= blocks.revision()
                         ? !record.tombstone()
-                        : store.versions().isAliveAt(scan.head(), blocks.revision());
+                        : txn.versions().isAliveAt(scan.head(), blocks.revision());
                 if (isAlive) {
                     // Of what has changed since, the version before counts: nearly always the one that is meant.
                     int bytes = record.main() <= blocks.revision() ? record.keyValueBytes() : record.supersededBytes();

@@ -5,6 +5,20 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.mvcc.internal.cache.ValueLoader;
+import io.metastore.storage.mvcc.internal.compaction.Erasure;
+import io.metastore.storage.mvcc.internal.count.LiveDelta;
+import io.metastore.storage.mvcc.internal.index.PendingKeys;
+import io.metastore.storage.mvcc.internal.record.History;
+import io.metastore.storage.mvcc.internal.record.KeyValues;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.Meta;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.HeadSource;
+import io.metastore.storage.mvcc.internal.txn.PendingView;
+import io.metastore.storage.mvcc.internal.txn.RangeReader;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import io.metastore.storage.mvcc.internal.txn.StoreState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,14 +35,16 @@ import org.jspecify.annotations.Nullable;
 public final class WriteTxn implements ReadView {
     private static final int NO_CHANGE = 0;
 
-    private final MvccStore store;
+    private final StoreState store;
+    private final OperationCounts operations;
+    private final Compactor compactor;
     private final EngineBatch batch;
     private final PendingKeys pending = new PendingKeys();
     private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
 
     private List<Change> changes = new ArrayList<>();
     private List<LiveDelta> deltas = new ArrayList<>();
-    private final List<Compactor.Job> compactions = new ArrayList<>();
+    private final List<Erasure.Job> compactions = new ArrayList<>();
     private long lastRevision;
     private long compactMark;
     private long liveKeys;
@@ -37,7 +53,9 @@ public final class WriteTxn implements ReadView {
     private int done;
     private long answerBytes;
 
-    WriteTxn(MvccStore store) {
+    WriteTxn(StoreState store, OperationCounts operations, Compactor compactor) {
+        this.operations = operations;
+        this.compactor = compactor;
         this.store = store;
         this.batch = store.engine().newBatch();
         reset();
@@ -59,22 +77,27 @@ public final class WriteTxn implements ReadView {
 
     @Override
     public @Nullable Head head(Key key) {
-        Head newest = newest(key);
+        return Head.ofNullable(live(key));
+    }
+
+    private @Nullable KeyVersion live(Key key) {
+        KeyVersion newest = newest(key);
         return newest == null || newest.isTombstone() ? null : newest;
     }
 
     /** Writes a new version of the key and returns it. */
     public Head put(Key key, ByteString value, long lease) {
         done++;
-        store.operations().puts.increment();
-        store.operations().putBytes.add((long) key.length() + value.size());
-        Head before = newest(key);
+        operations.puts.increment();
+        operations.putBytes.add((long) key.length() + value.size());
+        KeyVersion before = newest(key);
         long main = lastRevision + 1;
         if (before == null || before.isTombstone()) {
-            return add(key, KeyValues.encode(key, main, main, 1, value, lease), RecordHeader.Kind.CREATION, before);
+            return new Head(
+                    add(key, KeyValues.encode(key, main, main, 1, value, lease), RecordHeader.Kind.CREATION, before));
         }
         byte[] keyValue = KeyValues.encode(key, before.createRevision(), main, before.version() + 1, value, lease);
-        return add(key, keyValue, RecordHeader.Kind.UPDATE, before);
+        return new Head(add(key, keyValue, RecordHeader.Kind.UPDATE, before));
     }
 
     /**
@@ -83,9 +106,9 @@ public final class WriteTxn implements ReadView {
      */
     public long deleteRange(KeyRange range, @Nullable Consumer<Head> deleted) {
         done++;
-        store.operations().deletes.increment();
+        operations.deletes.increment();
         if (range.isSingleKey()) {
-            Head head = head(range.start());
+            KeyVersion head = live(range.start());
             if (head == null) {
                 return 0;
             }
@@ -96,7 +119,7 @@ public final class WriteTxn implements ReadView {
         PendingView now = now();
         HeadSource.Heads heads = now.headsToChange(range);
         long keptBytes = 0;
-        for (Head head = heads.next(); head != null; head = heads.next()) {
+        for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
             // The first values stay, so that a small deletion with prev_kv does not read them again.
             keptBytes += head.keyValueLength();
             delete(keptBytes <= ValueLoader.BATCH_BYTES ? head : now.slim(head), deleted);
@@ -107,7 +130,12 @@ public final class WriteTxn implements ReadView {
 
     /** Replaces each version in the list by the same version with its value. Faster than loading them one by one. */
     public void loadValues(List<Head> heads) {
-        now().fill(heads);
+        List<KeyVersion> versions = new ArrayList<>(heads.size());
+        heads.forEach(head -> versions.add(head.stored));
+        now().fill(versions);
+        for (int i = 0; i < versions.size(); i++) {
+            heads.set(i, new Head(versions.get(i)));
+        }
     }
 
     /**
@@ -115,7 +143,7 @@ public final class WriteTxn implements ReadView {
      * @throws ResponseTooLargeException if the response would exceed the read memory limit
      */
     public void hold(Head head) {
-        answerBytes += RangeReader.ENTRY_BYTES + head.keyValueLength();
+        answerBytes += RangeReader.ENTRY_BYTES + head.stored.keyValueLength();
         long maxBytes = store.config().maxReadBytes();
         if (answerBytes > maxBytes) {
             throw new ResponseTooLargeException(answerBytes, maxBytes);
@@ -129,7 +157,7 @@ public final class WriteTxn implements ReadView {
     @Override
     public RangeResult range(RangeQuery query) {
         done++;
-        store.operations().ranges.increment();
+        operations.ranges.increment();
         long now = revision();
         long revision = query.revision() <= 0 ? now : query.revision();
         if (revision > now) {
@@ -138,7 +166,7 @@ public final class WriteTxn implements ReadView {
         if (revision < compactMark) {
             throw new EtcdException(EtcdError.COMPACTED);
         }
-        HeadSource source = new PendingView(store, pending, revision);
+        HeadSource source = new PendingView(ReadTxn.begin(store), pending, revision);
         long maxBytes = store.config().maxReadBytes();
         RangeReader reader = new RangeReader(query, source, answerBytes, maxBytes);
         RangeResult result = reader.read(now);
@@ -152,13 +180,13 @@ public final class WriteTxn implements ReadView {
             Head head = head(range.start());
             return head == null || more.test(head);
         }
-        return now().heads(range, false).allMatch(more);
+        return now().heads(range, false).allMatch(version -> more.test(new Head(version)));
     }
 
     @Override
     public boolean forEachHead(KeyRange range, Predicate<Head> more) {
         PendingView now = now();
-        return now.withValues(now.heads(range, false)).allMatch(more);
+        return now.withValues(now.heads(range, false)).allMatch(version -> more.test(new Head(version)));
     }
 
     /**
@@ -166,7 +194,7 @@ public final class WriteTxn implements ReadView {
      */
     public boolean end() {
         if (done > 1) {
-            store.operations().txns.increment();
+            operations.txns.increment();
         }
         done = 0;
         if (sub == NO_CHANGE) {
@@ -196,8 +224,8 @@ public final class WriteTxn implements ReadView {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
         long records = liveKeys + revision - Math.max(0, compactMark);
-        compactions.add(new Compactor.Job(
-                compactMark, revision, records <= store.config().hashedRecords()));
+        compactions.add(
+                new Erasure.Job(compactMark, revision, records <= store.config().hashedRecords()));
         compactMark = revision;
         Meta.SCHEDULED_COMPACTION.put(batch, revision);
     }
@@ -219,7 +247,7 @@ public final class WriteTxn implements ReadView {
             store.keys().put(batch, version.head());
         }
         store.write(batch, pending, deltas, changes.size(), lastRevision, compactMark);
-        compactions.forEach(store.compactor()::schedule);
+        compactions.forEach(compactor::schedule);
         List<Change> published = changes;
         changes = new ArrayList<>();
         clear();
@@ -246,25 +274,25 @@ public final class WriteTxn implements ReadView {
     }
 
     private PendingView now() {
-        return new PendingView(store, pending, revision());
+        return new PendingView(ReadTxn.begin(store), pending, revision());
     }
 
     /**
      * The newest version as the batch sees it, possibly a tombstone.
      */
-    private @Nullable Head newest(Key key) {
+    private @Nullable KeyVersion newest(Key key) {
         PendingKeys.Version changed = pending.newest(key);
         return changed != null ? changed.head() : store.keys().newestForWriter(key);
     }
 
-    private void delete(Head head, @Nullable Consumer<Head> deleted) {
+    private void delete(KeyVersion head, @Nullable Consumer<Head> deleted) {
         if (deleted != null) {
-            deleted.accept(head);
+            deleted.accept(new Head(head));
         }
         add(head.key(), KeyValues.encodeTombstone(head.key()), RecordHeader.Kind.TOMBSTONE, head);
     }
 
-    private Head add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable Head before) {
+    private KeyVersion add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable KeyVersion before) {
         // A tombstone below the published compact revision may be erased. The revision pending in this batch
         // does not count: readers follow the link until the batch is published.
         RecordHeader superseded =
@@ -279,11 +307,11 @@ public final class WriteTxn implements ReadView {
                 superseded == null ? 0 : superseded.sub(),
                 superseded == null ? 0 : superseded.keyValueBytes(),
                 keyValue.length);
-        Head head = Head.parse(key, record, keyValue, 0);
+        KeyVersion head = KeyVersion.parse(key, record, keyValue, 0);
         int headerBytes = record.encodeHeader(scratch);
         batch.put(Bucket.REV, History.key(record.main(), record.sub()), scratch, headerBytes, keyValue);
         pending.add(head, before);
-        store.dbSize().addPending(record.cost());
+        store.size().addPending(record.cost());
         changes.add(new Change(record.revision(), record.tombstone(), key, keyValue, record.superseded()));
         if (record.liveDelta() != 0) {
             deltas.add(new LiveDelta(key, record.main(), record.liveDelta()));

@@ -11,6 +11,9 @@ import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.mvcc.internal.compaction.Erasure;
+import io.metastore.storage.mvcc.internal.record.HistoryCursor;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -172,7 +175,7 @@ class CompactionTest {
         long all = store.mvcc.dbSize().inUse();
         long one = (all - new StoreFixture(new MemoryEngine()).mvcc.dbSize().inUse()) / 100;
         store.compact(store.mvcc.currentRevision());
-        Erasure cutShort = new Erasure(store.mvcc, new Compactor.Job(-1, 101, false));
+        Erasure cutShort = new Erasure(store.mvcc.state(), new Erasure.Job(-1, 101, false));
         assertThat(cutShort.slice()).isFalse();
         assertThat(cutShort.slice()).isFalse();
         store.reopen();
@@ -197,7 +200,7 @@ class CompactionTest {
         store.deleteRange("k", "l"); // 3
         store.put("b", "1"); // 4
         store.compact(3);
-        Erasure cutShort = new Erasure(store.mvcc, new Compactor.Job(-1, 3, false));
+        Erasure cutShort = new Erasure(store.mvcc.state(), new Erasure.Job(-1, 3, false));
         assertThat(cutShort.slice()).isFalse();
         assertThat(cutShort.slice()).isFalse(); // has looked at the first of five tombstones
         store.compact(4);
@@ -331,7 +334,7 @@ class CompactionTest {
 
     private List<String> revisions() {
         List<String> revisions = new ArrayList<>();
-        try (HistoryCursor cursor = store.mvcc.history().walk(0, 0, Long.MAX_VALUE)) {
+        try (HistoryCursor cursor = store.mvcc.state().history().walk(0, 0, Long.MAX_VALUE)) {
             while (cursor.next()) {
                 RecordHeader entry = cursor.record();
                 assertThat(entry.isAt(cursor.main(), cursor.sub())).isTrue();

@@ -98,7 +98,8 @@ class InterruptedReadsTest {
         private void step() {
             stepsLeft--;
             Role role = Role.values()[random.nextInt(Role.values().length)];
-            boolean waits = role != Role.READER && store.mvcc.writeLock().isHeldByCurrentThread();
+            boolean waits =
+                    role != Role.READER && store.mvcc.state().writeLock().isHeldByCurrentThread();
             if (waits || !atWork.add(role)) {
                 return;
             }

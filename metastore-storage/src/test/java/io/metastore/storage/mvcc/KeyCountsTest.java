@@ -7,6 +7,10 @@ import com.google.protobuf.ByteString;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.count.LiveDelta;
+import io.metastore.storage.mvcc.internal.count.RecentDeltas;
+import io.metastore.storage.mvcc.internal.record.Meta;
 import java.util.Locale;
 import java.util.Random;
 import java.util.TreeSet;
@@ -68,7 +72,7 @@ class KeyCountsTest {
                         .isEqualTo(model.tailSet(from).size());
             }
             assertThat(store.mvcc.count(KeyRange.ALL, 0)).isEqualTo(model.size());
-            assertThat(store.mvcc.counts().total()).isEqualTo(model.size());
+            assertThat(store.mvcc.state().counts().total()).isEqualTo(model.size());
         }
     }
 
@@ -114,12 +118,12 @@ class KeyCountsTest {
                 }
             });
         }
-        assertThat(store.mvcc.counts().blocks()).isBetween(100, 2000);
+        assertThat(store.mvcc.state().counts().blocks()).isBetween(100, 2000);
         AtomicLong scanned = new AtomicLong();
         KeyRange range = new KeyRange(Key.of("000123"), Key.of("099877"));
-        long count = store.mvcc.counts().count(range, store.mvcc.currentRevision(), true, edge -> {
+        long count = store.mvcc.state().counts().count(range, store.mvcc.currentRevision(), true, edge -> {
             long edgeCount = 0;
-            try (CurrentKeys.Scan scan = store.mvcc.keys().scan(edge, false)) {
+            try (CurrentKeys.Scan scan = store.mvcc.state().keys().scan(edge, false)) {
                 while (scan.next()) {
                     edgeCount++;
                 }
@@ -134,7 +138,7 @@ class KeyCountsTest {
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isEqualTo(1);
         store.compact(store.mvcc.currentRevision());
         store.erase();
-        assertThat(store.mvcc.counts().blocks()).isLessThan(3);
+        assertThat(store.mvcc.state().counts().blocks()).isLessThan(3);
     }
 
     /** Each split would walk over all keys that have been deleted there. */
@@ -142,14 +146,14 @@ class KeyCountsTest {
     void keysThatComeAndGoDoNotReshapeTheBlocks() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         putWave(store, 0);
-        int blocks = store.mvcc.counts().blocks();
+        int blocks = store.mvcc.state().counts().blocks();
         assertThat(blocks).isGreaterThan(3);
 
         for (int wave = 1; wave < 5; wave++) {
             store.apply(txn -> txn.deleteRange(KeyRange.ALL, null));
-            assertThat(store.mvcc.counts().blocks()).isEqualTo(blocks);
+            assertThat(store.mvcc.state().counts().blocks()).isEqualTo(blocks);
             putWave(store, wave);
-            assertThat(store.mvcc.counts().blocks()).isEqualTo(blocks);
+            assertThat(store.mvcc.state().counts().blocks()).isEqualTo(blocks);
         }
     }
 
@@ -164,14 +168,14 @@ class KeyCountsTest {
         } else {
             store.reopen();
         }
-        assertThat(store.mvcc.counts().blocks()).isGreaterThan(3);
+        assertThat(store.mvcc.state().counts().blocks()).isGreaterThan(3);
 
         store.compact(store.mvcc.currentRevision());
         store.erase();
         store.put("a", "");
         store.reopenAfterCrash();
 
-        assertThat(store.mvcc.counts().blocks()).isOne();
+        assertThat(store.mvcc.state().counts().blocks()).isOne();
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isOne();
     }
 
@@ -180,17 +184,17 @@ class KeyCountsTest {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         putWave(store, 0);
         long full = store.mvcc.currentRevision();
-        int blocks = store.mvcc.counts().blocks();
+        int blocks = store.mvcc.state().counts().blocks();
         store.apply(txn -> txn.deleteRange(KeyRange.ALL, null));
 
         store.compact(full);
         store.erase();
-        assertThat(store.mvcc.counts().blocks()).isEqualTo(blocks);
+        assertThat(store.mvcc.state().counts().blocks()).isEqualTo(blocks);
         assertThat(store.mvcc.count(KeyRange.ALL, full)).isEqualTo(1000);
 
         store.compact(store.mvcc.currentRevision());
         store.erase();
-        assertThat(store.mvcc.counts().blocks()).isOne();
+        assertThat(store.mvcc.state().counts().blocks()).isOne();
 
         store.reopenAfterCrash(); // before a write has stored the merges
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isZero();
@@ -245,7 +249,7 @@ class KeyCountsTest {
         store.put("a", "");
         ExecutorService writer = Executors.newSingleThreadExecutor();
         try {
-            writer.submit(store.mvcc.writeLock()::lock).get();
+            writer.submit(store.mvcc.state().writeLock()::lock).get();
 
             CompletableFuture.runAsync(store.mvcc::close).get(30, TimeUnit.SECONDS);
         } finally {

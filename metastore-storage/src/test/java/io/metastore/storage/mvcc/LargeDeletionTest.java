@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.internal.index.PendingKeys;
+import io.metastore.storage.mvcc.internal.record.KeyValues;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -57,10 +61,10 @@ class LargeDeletionTest {
         assertThat(found).isEqualTo(batches);
     }
 
-    private static Head tombstone(int number) {
+    private static KeyVersion tombstone(int number) {
         Key key = Key.of("k" + number);
         byte[] keyValue = KeyValues.encodeTombstone(key);
         RecordHeader record = new RecordHeader(2, number, RecordHeader.Kind.TOMBSTONE, 0, 0, 0, keyValue.length);
-        return Head.parse(key, record, keyValue, 0);
+        return KeyVersion.parse(key, record, keyValue, 0);
     }
 }

@@ -120,8 +120,8 @@ class ModelTest {
                 if (random.nextInt(6) == 0) {
                     store.engine.flush();
                 }
-                assertThat(store.mvcc.readCacheBytes())
-                        .isLessThanOrEqualTo(store.mvcc.config().cacheBytes());
+                assertThat(store.mvcc.state().readCaches().bytes())
+                        .isLessThanOrEqualTo(store.mvcc.state().config().cacheBytes());
             }
             everyRevision();
             pages();
@@ -145,7 +145,7 @@ class ModelTest {
                     case 3, 4, 5 -> store.erase();
                     default -> {}
                 }
-                assertThat(store.mvcc.readCacheBytes()).isLessThanOrEqualTo(config.cacheBytes());
+                assertThat(store.mvcc.state().readCaches().bytes()).isLessThanOrEqualTo(config.cacheBytes());
                 pages();
             }
         }

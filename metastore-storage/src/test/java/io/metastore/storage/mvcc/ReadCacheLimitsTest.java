@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.api.rpc.RangeRequest.SortOrder;
 import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.internal.count.LiveDelta;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.txn.IndexCursor;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,7 +43,7 @@ class ReadCacheLimitsTest {
         FutureTask<RangeResult> read = new FutureTask<>(() -> store.mvcc.rangeIfHot(FIRST));
         Thread eventLoop = new Thread(read);
 
-        store.mvcc.counts().publish(List.of(new LiveDelta(Key.of("b"), revision + 1, 1)), 1, () -> {
+        store.mvcc.state().counts().publish(List.of(new LiveDelta(Key.of("b"), revision + 1, 1)), 1, () -> {
             eventLoop.start();
             while (!read.isDone() && eventLoop.getState() != Thread.State.WAITING) {
                 Thread.yield();
@@ -73,7 +77,7 @@ class ReadCacheLimitsTest {
     void headReturnedByAReadKeepsItsValueAfterCompaction() {
         String value = "v".repeat(2000);
         store.put("a/1", value);
-        Head head = store.mvcc.read(view -> view.head(Key.of("a/1")));
+        KeyVersion head = store.mvcc.read(view -> view.head(Key.of("a/1"))).stored;
 
         store.compact(store.put("a/1", "new"));
         store.erase();
@@ -82,7 +86,8 @@ class ReadCacheLimitsTest {
     }
 
     private int pagesOfCurrentRead() {
-        IndexCursor cursor = new IndexCursor(store.mvcc, RANGE, false, store.mvcc.currentRevision(), true);
+        IndexCursor cursor =
+                new IndexCursor(ReadTxn.begin(store.mvcc.state()), RANGE, false, store.mvcc.currentRevision(), true);
         int pages = 0;
         while (cursor.nextPage()) {
             pages++;

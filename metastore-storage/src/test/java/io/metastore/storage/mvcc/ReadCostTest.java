@@ -7,6 +7,7 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeRequest.SortOrder;
 import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.mvcc.internal.index.VersionList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +94,7 @@ class ReadCostTest {
             store.fixture.delete("a/0" + i);
             assertThat(store.cost(READS.get("first"))).isZero();
         }
-        assertThat(store.fixture.mvcc.index().bytes()).isLessThan(100_000);
+        assertThat(store.fixture.mvcc.state().readCaches().index().bytes()).isLessThan(100_000);
     }
 
     @Test
@@ -170,13 +171,13 @@ class ReadCostTest {
     @Test
     void rangeThatIsOnlyWrittenLeavesTheIndex() {
         Store store = new Store(Garbage.OTHER_PREFIX, 0);
-        assertThat(store.fixture.mvcc.readCacheBytes()).isZero();
+        assertThat(store.fixture.mvcc.state().readCaches().bytes()).isZero();
         READS.get("list").accept(store);
-        assertThat(store.fixture.mvcc.index().bytes()).isPositive();
+        assertThat(store.fixture.mvcc.state().readCaches().index().bytes()).isPositive();
         for (int i = 0; i < 1000; i++) {
             store.fixture.put(live(0), "");
         }
-        assertThat(store.fixture.mvcc.index().bytes()).isZero();
+        assertThat(store.fixture.mvcc.state().readCaches().index().bytes()).isZero();
     }
 
     @Test

@@ -32,8 +32,8 @@ public enum Failpoint {
     COMMAND_APPLIED(SERVES, exit("io.metastore.server.replication.Applier", "applied")),
     TXN_HAS_PUT(SERVES, after("io.metastore.storage.state.TxnEvaluator", "run", "put")),
     REVOKE_HAS_DELETED_A_KEY(SERVES, after("io.metastore.storage.state.StateTxn", "revoke", "deleteRange")),
-    BATCH_TO_BE_WRITTEN(SERVES, before("io.metastore.storage.mvcc.MvccStore", "write", "write")),
-    BATCH_WRITTEN(SERVES, after("io.metastore.storage.mvcc.MvccStore", "write", "write")),
+    BATCH_TO_BE_WRITTEN(SERVES, before("io.metastore.storage.mvcc.internal.txn.StoreState", "write", "write")),
+    BATCH_WRITTEN(SERVES, after("io.metastore.storage.mvcc.internal.txn.StoreState", "write", "write")),
     WATCHERS_TO_BE_TOLD(SERVES, before("io.metastore.storage.state.StateMachine", "commit", "tellListeners")),
     CLIENTS_TO_BE_TOLD(SERVES, after("io.metastore.server.replication.Applier", "apply", "written")),
 
@@ -85,8 +85,8 @@ public enum Failpoint {
 
     // Compaction
     COMPACTION_TO_BE_SCHEDULED(SERVES, entry("io.metastore.storage.mvcc.Compactor", "schedule")),
-    SLICE_TO_BE_ERASED(SERVES, before("io.metastore.storage.mvcc.Erasure", "slice", "write")),
-    SLICE_ERASED(SERVES, after("io.metastore.storage.mvcc.Erasure", "slice", "write")),
+    SLICE_TO_BE_ERASED(SERVES, before("io.metastore.storage.mvcc.internal.compaction.Erasure", "slice", "write")),
+    SLICE_ERASED(SERVES, after("io.metastore.storage.mvcc.internal.compaction.Erasure", "slice", "write")),
 
     // Watches
     EVENTS_TO_BE_SENT(SERVES, entry("io.metastore.storage.watch.StreamWatches", "drainTouched")),

@@ -85,7 +85,7 @@ public enum Mutant {
             TxnMutations.Tolerated.class),
     REVISION_FALLS(
             "a restarted member goes on one revision below the newest that it has",
-            method("io.metastore.storage.mvcc.MvccStore", "loadRevisions", 0),
+            method("io.metastore.storage.mvcc.internal.txn.StoreState", "loadRevisions", 0),
             WriteMutations.Falls.class),
     COMPACTION_SKIPPED(
             "the member m2 does not compact",
@@ -93,11 +93,11 @@ public enum Mutant {
             CompactionMutations.Skipped.class),
     COMPACTS_TOO_FAR(
             "a compaction erases up to the revision behind its own",
-            method("io.metastore.storage.mvcc.Compactor$Job", "to", 0),
+            method("io.metastore.storage.mvcc.internal.compaction.Erasure$Job", "to", 0),
             CompactionMutations.TooFar.class),
     HASH_LACKS_LEASES(
             "HashKV does not look at the leases of keys",
-            method("io.metastore.storage.mvcc.KvHasher", "update", 3),
+            method("io.metastore.storage.mvcc.internal.compaction.KvHasher", "update", 3),
             AnswerMutations.LeaseNotHashed.class),
     SNAPSHOT_NO_LEASES(
             "a member that was sent a snapshot knows no leases",
@@ -105,7 +105,7 @@ public enum Mutant {
             SnapshotMutations.LeasesLost.class),
     SNAPSHOT_OLD_CACHE(
             "a member that was sent a snapshot keeps its cache of the state before",
-            method("io.metastore.storage.mvcc.CurrentKeys", "clearCache", 0),
+            method("io.metastore.storage.mvcc.internal.cache.CurrentKeys", "clearCache", 0),
             SnapshotMutations.Omitted.class),
     SNAPSHOT_NOT_TOLD(
             "watchers are not told what a snapshot has brought",

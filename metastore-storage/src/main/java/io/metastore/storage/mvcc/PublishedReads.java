@@ -1,0 +1,58 @@
+package io.metastore.storage.mvcc;
+
+import io.metastore.storage.mvcc.internal.txn.PublishedView;
+import io.metastore.storage.mvcc.internal.txn.RangeReader;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The reads of one request against the published state. They share one response limit. */
+final class PublishedReads implements ReadView {
+    private final ReadTxn txn;
+    private final PublishedView view;
+    private long responseBytes;
+
+    PublishedReads(ReadTxn txn) {
+        this.txn = txn;
+        this.view = new PublishedView(txn, txn.revision());
+    }
+
+    @Override
+    public long revision() {
+        return txn.revision();
+    }
+
+    @Override
+    public @Nullable Head head(Key key) {
+        return Head.ofNullable(view.head(key));
+    }
+
+    @Override
+    public @Nullable Head metadata(Key key) {
+        return Head.ofNullable(view.metadata(key));
+    }
+
+    @Override
+    public boolean forEachMetadata(KeyRange range, Predicate<Head> more) {
+        if (range.isSingleKey()) {
+            Head head = metadata(range.start());
+            return head == null || more.test(head);
+        }
+        return view.heads(range, false).allMatch(version -> more.test(new Head(version)));
+    }
+
+    @Override
+    public boolean forEachHead(KeyRange range, Predicate<Head> more) {
+        return view.withValues(view.heads(range, false)).allMatch(version -> more.test(new Head(version)));
+    }
+
+    @Override
+    public RangeResult range(RangeQuery query) {
+        PublishedView source = query.revision() <= 0 ? view : PublishedView.at(txn, query.revision());
+        RangeReader reader =
+                new RangeReader(query, source, responseBytes, txn.config().maxReadBytes());
+        RangeResult result = reader.read(txn.revision());
+        responseBytes = reader.bytes();
+        return result;
+    }
+}

@@ -1,0 +1,305 @@
+package io.metastore.storage.mvcc.internal.cache;
+
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.History;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One hash shard of a {@link RecordCache}, with its own lock.
+ */
+final class CacheShard {
+    /**
+     * A write caches a larger version's value only if the key has been read; otherwise it caches
+     * only the metadata.
+     */
+    static final int MAX_WRITTEN_BYTES = 1 << 10;
+
+    private static final int STRIPES = 1 << 6;
+    /**
+     * The number of read misses remembered: about as many as there are records in memory.
+     */
+    private static final int MISSED = 1 << 11;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final KeyedBytes records;
+    private final @Nullable SpillFile file;
+    private final @Nullable SpillRegion region;
+    private final AtomicIntegerArray stamps = new AtomicIntegerArray(STRIPES);
+    // Key hashes, one per slot.
+    private final int[] missed = new int[MISSED];
+
+    /**
+     * @param maxBytes the limit for records in memory
+     * @param share this shard's region of the spill file, if there is one
+     */
+    CacheShard(long maxBytes, @Nullable SpillFile file, @Nullable SpillRegion share) {
+        this.records = new KeyedBytes(maxBytes, share == null ? KeyedBytes.EvictionListener.NONE : share);
+        this.file = file;
+        this.region = share;
+    }
+
+    /**
+     * Returns the version with its value. Null on a miss, or if it is in the spill file, the file
+     * is currently slow and the caller must not block.
+     */
+    @Nullable
+    KeyVersion get(Key key, int hash, boolean mayWait) {
+        byte[] bytes = key.bytes();
+        long spilled;
+        int stamp;
+        lock.lock();
+        try {
+            int position = records.find(bytes, hash);
+            if (position != KeyedBytes.NONE) {
+                records.touch(position);
+                int at = records.payloadAt(position);
+                byte[] chunk = records.chunk(position);
+                if (HeadRecord.isNumbersOnly(chunk, at)) {
+                    return null;
+                }
+                byte[] payload = Arrays.copyOfRange(chunk, at, at + records.payloadLength(position));
+                return HeadRecord.decodeWhole(key, payload, 0, payload.length);
+            }
+            spilled = region == null ? SpillRegion.NONE : region.find(hash);
+            stamp = stamps.get(stripe(hash));
+        } finally {
+            lock.unlock();
+        }
+        if (spilled == SpillRegion.NONE || region == null || (!mayWait && file != null && file.isSlow())) {
+            return null;
+        }
+        byte[] record = region.read(spilled, bytes, hash);
+        if (record == null) {
+            return null;
+        }
+        int start = KeyedBytes.payloadAt(record, 0);
+        if (HeadRecord.isNumbersOnly(record, start)) {
+            return null;
+        }
+        int end = start + KeyedBytes.payloadLengthAt(record, 0);
+        promote(bytes, hash, record, start, end, stamp);
+        return HeadRecord.decodeWhole(key, record, start, end);
+    }
+
+    /**
+     * Returns the version, possibly metadata only. {@code history} loads its value on demand.
+     */
+    @Nullable
+    KeyVersion numbers(Key key, int hash, History history) {
+        byte[] bytes = key.bytes();
+        long spilled;
+        lock.lock();
+        try {
+            int position = records.find(bytes, hash);
+            if (position != KeyedBytes.NONE) {
+                int at = records.payloadAt(position);
+                return HeadRecord.decodeNumbers(
+                        key, records.chunk(position), at, at + records.payloadLength(position), history);
+            }
+            spilled = region == null ? SpillRegion.NONE : region.find(hash);
+        } finally {
+            lock.unlock();
+        }
+        byte[] record = spilled == SpillRegion.NONE || region == null ? null : region.read(spilled, bytes, hash);
+        if (record == null) {
+            return null;
+        }
+        int start = KeyedBytes.payloadAt(record, 0);
+        int end = start + KeyedBytes.payloadLengthAt(record, 0);
+        return HeadRecord.isNumbersOnly(record, start)
+                ? HeadRecord.decodeNumbers(key, record, start, end, history)
+                : HeadRecord.decodeWhole(key, record, start, end);
+    }
+
+    int stamp(int hash) {
+        return stamps.get(stripe(hash));
+    }
+
+    /**
+     * Adds a record read from the engine, unless the key may have been written since the stamp was
+     * taken.
+     */
+    void offer(byte[] key, int hash, byte[] stored, int stamp) {
+        lock.lock();
+        try {
+            if (stamps.get(stripe(hash)) != stamp || !records.takes(key.length, stored.length)) {
+                return;
+            }
+            int position = records.find(key, hash);
+            if (position != KeyedBytes.NONE
+                    && !HeadRecord.isNumbersOnly(records.chunk(position), records.payloadAt(position))) {
+                return;
+            }
+            boolean goesOn = region != null && stored.length <= MAX_WRITTEN_BYTES;
+            if (!goesOn && !isLetIn(key, hash, stored.length)) {
+                return;
+            }
+            if (position != KeyedBytes.NONE) {
+                records.remove(position);
+            }
+            add(key, hash, stored, 0, stored.length);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Replaces the key's record by the new version, which the engine holds.
+     *
+     * @param scratch of {@link HeadRecord#MAX_NUMBERS_BYTES}
+     */
+    void written(KeyVersion head, int hash, byte[] scratch) {
+        // Bump the stamp before locking, so that a reader inserts an older version either before
+        // our lookup or not at all.
+        stamps.incrementAndGet(stripe(hash));
+        byte[] key = head.key().bytes();
+        lock.lock();
+        try {
+            int position = records.find(key, hash);
+            int headerLength = head.record().encodeHeader(scratch);
+            int length = headerLength + head.keyValueLength();
+            boolean isSmall = length <= MAX_WRITTEN_BYTES;
+            boolean isWhole = isSmall || (isKeptWhole(position) && records.takes(key.length, length));
+            if (!isWhole) {
+                length = HeadRecord.encodeNumbers(head, scratch);
+                headerLength = length;
+            }
+            boolean isNew = position == KeyedBytes.NONE;
+            if (isNew || records.payloadLength(position) != length) {
+                if (!isNew) {
+                    records.remove(position);
+                }
+                if (!records.takes(key.length, length)) {
+                    if (region != null) {
+                        region.remove(hash);
+                    }
+                    return;
+                }
+                position = records.add(key, hash, length);
+            }
+            byte[] chunk = records.chunk(position);
+            int at = records.payloadAt(position);
+            System.arraycopy(scratch, 0, chunk, at, headerLength);
+            if (isWhole) {
+                System.arraycopy(head.buffer(), head.offset(), chunk, at + headerLength, head.keyValueLength());
+            }
+            records.setClean(position, false);
+            records.setTouched(position, isSmall && !isNew);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Drops a deleted key whose tombstone was erased. */
+    void erased(byte[] key, int hash) {
+        lock.lock();
+        try {
+            int position = records.find(key, hash);
+            if (position == KeyedBytes.NONE) {
+                if (region != null) {
+                    region.remove(hash);
+                }
+            } else if (RecordHeader.kindOf(records.chunk(position)[records.payloadAt(position)])
+                    == RecordHeader.Kind.TOMBSTONE) {
+                records.remove(position);
+                if (region != null) {
+                    region.remove(hash);
+                }
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    void clear() {
+        for (int i = 0; i < STRIPES; i++) {
+            stamps.incrementAndGet(i);
+        }
+        lock.lock();
+        try {
+            records.clear();
+            if (region != null) {
+                region.clear();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    int size() {
+        lock.lock();
+        try {
+            return records.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    int spilled() {
+        lock.lock();
+        try {
+            return region == null ? 0 : region.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Copies a repeatedly requested record from the spill file to memory.
+     */
+    private void promote(byte[] key, int hash, byte[] record, int start, int end, int stamp) {
+        // An unlocked check. If it is wrong, a later read promotes the record.
+        if (records.isFull() && !isMissedAgain(hash)) {
+            return;
+        }
+        lock.lock();
+        try {
+            int length = end - start;
+            if (stamps.get(stripe(hash)) == stamp
+                    && records.takes(key.length, length)
+                    && records.find(key, hash) == KeyedBytes.NONE) {
+                int position = add(key, hash, record, start, end);
+                records.setClean(position, true);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private int add(byte[] key, int hash, byte[] source, int from, int to) {
+        int position = records.add(key, hash, to - from);
+        System.arraycopy(source, from, records.chunk(position), records.payloadAt(position), to - from);
+        return position;
+    }
+
+    private boolean isKeptWhole(int position) {
+        return position != KeyedBytes.NONE
+                && records.isTouched(position)
+                && !HeadRecord.isNumbersOnly(records.chunk(position), records.payloadAt(position));
+    }
+
+    /**
+     * A full cache admits a key only on its second miss. Otherwise reads spread over a large
+     * keyspace would thrash it.
+     */
+    private boolean isLetIn(byte[] key, int hash, int payloadLength) {
+        return !records.isFullFor(key.length, payloadLength) || isMissedAgain(hash);
+    }
+
+    private boolean isMissedAgain(int hash) {
+        int slot = hash & (MISSED - 1);
+        boolean lately = missed[slot] == hash;
+        missed[slot] = hash;
+        return lately;
+    }
+
+    private static int stripe(int hash) {
+        return (hash >>> 8) & (STRIPES - 1);
+    }
+}

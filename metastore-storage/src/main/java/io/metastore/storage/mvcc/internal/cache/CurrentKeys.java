@@ -1,0 +1,215 @@
+package io.metastore.storage.mvcc.internal.cache;
+
+import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.Cursor;
+import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.History;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Cached access to the {@code kv} column family, which holds the newest record of each key,
+ * including tombstones until they are compacted. It may be ahead of the published revision; older
+ * versions are in {@link History}.
+ * <p>For a large KeyValue {@code kv} holds only the metadata, because writing it twice would cost
+ * more I/O than a second lookup on reads.
+ */
+public final class CurrentKeys {
+    private static final byte[] NOTHING = {};
+
+    private final KvEngine engine;
+    private final RecordCache cache;
+    private final History history;
+    private final int maxWholeBytes;
+    // Confined to the writer.
+    private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+    // The writer's last lookup since its last write (null if none), and the result. Meanwhile
+    // compaction can only remove tombstones, which by then are equivalent to no record.
+    private @Nullable Key lookedFor;
+    private @Nullable KeyVersion found;
+
+    /**
+     * Creates the accessor.
+     *
+     * @param maxWholeBytes a longer KeyValue is in history only
+     */
+    public CurrentKeys(KvEngine engine, RecordCache cache, History history, int maxWholeBytes) {
+        this.engine = engine;
+        this.cache = cache;
+        this.history = history;
+        this.maxWholeBytes = maxWholeBytes;
+    }
+
+    /**
+     * Writer only. The version must be in history once the batch is written.
+     */
+    public void put(EngineBatch batch, KeyVersion head) {
+        boolean isWhole = storesValueOf(head);
+        int length = isWhole ? head.record().encodeHeader(scratch) : HeadRecord.encodeNumbers(head, scratch);
+        batch.put(Bucket.KV, head.key().bytes(), scratch, length, isWhole ? head.keyValue() : NOTHING);
+    }
+
+    /**
+     * The newest version with its value, possibly a tombstone; null if there is no record.
+     */
+    public @Nullable KeyVersion newest(Key key) {
+        KeyVersion cached = cache.get(key);
+        if (cached != null) {
+            return cached;
+        }
+        int stamp = cache.stamp(key);
+        byte[] stored = engine.get(Bucket.KV, key.bytes());
+        if (stored == null) {
+            return null;
+        }
+        if (HeadRecord.isNumbersOnly(stored, 0)) {
+            stored = history.stored(HeadRecord.decodeNumbers(key, stored, 0, stored.length, history));
+        }
+        cache.offer(key, stored, stamp);
+        return HeadRecord.decodeWhole(key, stored, 0, stored.length);
+    }
+
+    /**
+     * Like {@link #newest}, but returns null instead of blocking.
+     */
+    public @Nullable KeyVersion newestIfHot(Key key) {
+        return cache.getIfQuick(key);
+    }
+
+    /**
+     * Like {@link #newest} for the apply thread, possibly metadata only. A compare-and-put requests
+     * its key three times in a row. The result is memoized, because a new key needs an engine
+     * lookup.
+     */
+    public @Nullable KeyVersion newestForWriter(Key key) {
+        Key last = lookedFor;
+        if (last == null || !last.equals(key)) {
+            found = newestMetadata(key);
+            lookedFor = key;
+        }
+        return found;
+    }
+
+    /** Whether {@code kv} holds the whole KeyValue of such a version, and not only its metadata. */
+    boolean storesValueOf(KeyVersion head) {
+        return head.keyValueLength() <= maxWholeBytes || head.isTombstone();
+    }
+
+    /** Like {@link #newest}, but never reads a large value. */
+    public @Nullable KeyVersion newestMetadata(Key key) {
+        KeyVersion cached = cache.numbers(key);
+        if (cached != null) {
+            return cached;
+        }
+        int stamp = cache.stamp(key);
+        byte[] stored = engine.get(Bucket.KV, key.bytes());
+        if (stored == null) {
+            return null;
+        }
+        cache.offer(key, stored, stamp);
+        return HeadRecord.isNumbersOnly(stored, 0)
+                ? HeadRecord.decodeNumbers(key, stored, 0, stored.length, history)
+                : HeadRecord.decodeWhole(key, stored, 0, stored.length);
+    }
+
+    /** Caches the record that {@link #newestForWriter} will need, without a large value. */
+    public void prefetch(Key key) {
+        if (cache.numbers(key) != null) {
+            return;
+        }
+        int stamp = cache.stamp(key);
+        byte[] stored = engine.get(Bucket.KV, key.bytes());
+        if (stored == null) {
+            return;
+        }
+        if (stored.length > CacheShard.MAX_WRITTEN_BYTES) {
+            byte[] numbers = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+            KeyVersion head = HeadRecord.decodeWhole(key, stored, 0, stored.length);
+            stored = Arrays.copyOf(numbers, HeadRecord.encodeNumbers(head, numbers));
+        }
+        cache.offer(key, stored, stamp);
+    }
+
+    /** Apply thread, when the engine holds the new version. */
+    public void written(KeyVersion head) {
+        lookedFor = null;
+        cache.written(head);
+    }
+
+    /**
+     * Apply thread, after a snapshot restore.
+     */
+    public void clearCache() {
+        lookedFor = null;
+        cache.clear();
+    }
+
+    /**
+     * Scans the newest records of a range in ascending or descending key order.
+     */
+    public Scan scan(KeyRange range, boolean reverse) {
+        byte[] from = range.start().bytes();
+        byte[] to = range.end() == null ? null : range.end().bytes();
+        return new Scan(
+                reverse ? engine.reverseCursor(Bucket.KV, from, to) : engine.cursor(Bucket.KV, from, to), history);
+    }
+
+    /** An ascending scan of many records that are unlikely to be read again soon. */
+    public Scan bulkScan(KeyRange range) {
+        return new Scan(
+                engine.bulkCursor(
+                        Bucket.KV,
+                        range.start().bytes(),
+                        range.end() == null ? null : range.end().bytes()),
+                history);
+    }
+
+    /**
+     * A cursor over newest records. Not thread-safe.
+     */
+    public static final class Scan implements AutoCloseable {
+        private final Cursor cursor;
+        private final History history;
+        private final byte[] header = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+
+        private Scan(Cursor cursor, History history) {
+            this.cursor = cursor;
+            this.history = history;
+        }
+
+        public boolean next() {
+            return cursor.next();
+        }
+
+        public Key key() {
+            return Key.of(cursor.key());
+        }
+
+        /**
+         * The current version; metadata only if its value is large.
+         */
+        public KeyVersion head() {
+            byte[] stored = cursor.value();
+            return HeadRecord.isNumbersOnly(stored, 0)
+                    ? HeadRecord.decodeNumbers(key(), stored, 0, stored.length, history)
+                    : HeadRecord.decodeWhole(null, stored, 0, stored.length);
+        }
+
+        /** The record alone, without reading the value. */
+        public RecordHeader record() {
+            int length = cursor.peekValue(header);
+            return HeadRecord.entry(header, 0, length);
+        }
+
+        @Override
+        public void close() {
+            cursor.close();
+        }
+    }
+}

@@ -1,0 +1,414 @@
+package io.metastore.storage.mvcc.internal.cache;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bounded map from keys to bytes. Not thread-safe.
+ * <p>Constant replacement and eviction is the worst case for a generational GC: each entry is
+ * promoted, and each overwritten reference must be scanned. Records are therefore packed into byte
+ * chunks and indexed by an open-addressed table. When all chunks are full, the oldest is swept:
+ * records not accessed since its last sweep are evicted and offered to a listener.
+ * <p>A record is identified by its position, which is valid until the next {@link #add} or {@link
+ * #remove}.
+ */
+final class KeyedBytes {
+    static final int NONE = -1;
+    /**
+     * Longer keys are not cached.
+     */
+    static final int MAX_KEY_BYTES = 512;
+
+    private static final VarHandle SHORTS = view(short[].class);
+    private static final VarHandle INTS = view(int[].class);
+    private static final VarHandle LONGS = view(long[].class);
+    // Random, so that clients cannot craft hash collisions.
+    private static final long SECRET = new SecureRandom().nextLong() | 1;
+
+    private static final int MIN_CHUNKS = 8;
+    private static final int MIN_CHUNK_BYTES = 2 << 10;
+    private static final int MAX_CHUNK_BYTES = 1 << 20;
+    /**
+     * Keeps every position within an int.
+     */
+    private static final int MAX_CHUNKS = 4096;
+
+    private static final int MAX_PARTS = 64;
+    /**
+     * The minimum shard size, so that its chunks fit records of a useful length.
+     */
+    private static final int MIN_PART_BYTES = 256 << 10;
+
+    private static final int MIN_TABLE = 1 << 6;
+    private static final long FREE = -1;
+
+    // Record layout: these fields, the key and the payload, padded to a multiple of 8 bytes. A
+    // lookup reads the key and usually the start of the payload, which thus share CPU cache lines.
+    private static final int HASH = 0;
+    private static final int PAYLOAD_LENGTH = 4;
+    private static final int KEY_LENGTH = 8;
+    private static final int TOUCHED = 10;
+    private static final int STATE = 11;
+    static final int HEADER_BYTES = 12;
+
+    private static final byte GONE = 0;
+    /**
+     * An identical copy is stored elsewhere.
+     */
+    private static final byte CLEAN = 1;
+
+    private static final byte DIRTY = 2;
+
+    /**
+     * Receives evicted records that have no copy elsewhere.
+     */
+    interface EvictionListener {
+        /** The whole record, {@code size} bytes in {@code chunk} from {@code at} on, which are overwritten afterwards. */
+        void evicted(int hash, byte[] chunk, int at, int size);
+
+        /**
+         * Called after a run of evictions.
+         */
+        void settle();
+
+        EvictionListener NONE = new EvictionListener() {
+            @Override
+            public void evicted(int hash, byte[] chunk, int at, int size) {}
+
+            @Override
+            public void settle() {}
+        };
+    }
+
+    private final EvictionListener evictions;
+    private final int chunkBytes;
+    /**
+     * The bits of a position that hold the offset in the chunk; the rest select the chunk. Chunk
+     * lengths are powers of two.
+     */
+    private final int placeBits;
+
+    private final byte[] @Nullable [] chunks;
+    private final int[] ends;
+    // Each slot has the hash in its high half and the record's position, in 8-byte units across all
+    // chunks, in its low half. Most misses thus touch no record. The length is a power of two.
+    private long[] table = emptyTable(MIN_TABLE);
+    private int records;
+    private int current;
+
+    /**
+     * Uses up to {@code maxBytes}, plus 16 to 32 bytes per record. Stores nothing if the limit is
+     * below 16 KiB.
+     */
+    KeyedBytes(long maxBytes, EvictionListener evictions) {
+        this.evictions = evictions;
+        chunkBytes = (int) Math.min(Long.highestOneBit(maxBytes / MIN_CHUNKS), MAX_CHUNK_BYTES);
+        placeBits = Integer.numberOfTrailingZeros(chunkBytes / Long.BYTES);
+        chunks = new byte[chunkBytes < MIN_CHUNK_BYTES ? 0 : (int) Math.min(maxBytes / chunkBytes, MAX_CHUNKS)][];
+        ends = new int[chunks.length];
+    }
+
+    /**
+     * The number of shards for {@code maxBytes}: a power of two that leaves each shard usable if
+     * the total is.
+     */
+    static int parts(long maxBytes) {
+        return (int) Math.min(MAX_PARTS, Math.max(1, Long.highestOneBit(maxBytes / MIN_PART_BYTES)));
+    }
+
+    /**
+     * The shard of a hash.
+     */
+    static int part(int hash, int count) {
+        // Use the highest bits, because the others index the shard's table.
+        return (hash >>> (Integer.numberOfLeadingZeros(count) + 1)) & (count - 1);
+    }
+
+    /**
+     * The hash to pass to {@link #find} and {@link #add}.
+     */
+    static int hash(byte[] key) {
+        long hash = key.length * SECRET;
+        int at = 0;
+        for (; at + Long.BYTES <= key.length; at += Long.BYTES) {
+            hash = mix(hash ^ (long) LONGS.get(key, at));
+        }
+        long rest = 0;
+        for (; at < key.length; at++) {
+            rest = (rest << 8) | (key[at] & 0xff);
+        }
+        hash = mix(hash ^ rest);
+        return (int) (hash ^ (hash >>> 32));
+    }
+
+    /** Position of the key's record, {@link #NONE} if it has none. */
+    int find(byte[] key, int hash) {
+        int mask = table.length - 1;
+        for (int slot = hash & mask; table[slot] != FREE; slot = (slot + 1) & mask) {
+            long entry = table[slot];
+            if ((int) (entry >>> 32) == hash && isOf(key, chunk((int) entry), offset((int) entry))) {
+                return (int) entry;
+            }
+        }
+        return NONE;
+    }
+
+    /** Whether a record of such lengths may be added. */
+    boolean takes(int keyLength, int payloadLength) {
+        return keyLength <= MAX_KEY_BYTES && sizeOf(keyLength, payloadLength) <= chunkBytes / 2 && chunks.length > 0;
+    }
+
+    /**
+     * Allocates a dirty record for an absent key and returns its position. The caller fills in the
+     * payload.
+     */
+    int add(byte[] key, int hash, int payloadLength) {
+        int size = sizeOf(key.length, payloadLength);
+        while (chunkBytes - ends[current] < size) {
+            nextChunk();
+        }
+        if (2 * (records + 1) > table.length) {
+            grow();
+        }
+        byte[] chunk = chunks[current];
+        if (chunk == null) {
+            chunk = new byte[chunkBytes];
+            chunks[current] = chunk;
+        }
+        int at = ends[current];
+        INTS.set(chunk, at + HASH, hash);
+        INTS.set(chunk, at + PAYLOAD_LENGTH, payloadLength);
+        SHORTS.set(chunk, at + KEY_LENGTH, (short) key.length);
+        chunk[at + TOUCHED] = 0;
+        chunk[at + STATE] = DIRTY;
+        System.arraycopy(key, 0, chunk, at + HEADER_BYTES, key.length);
+        ends[current] += size;
+        records++;
+        int position = position(current, at);
+        insert(table, hash, position);
+        return position;
+    }
+
+    void remove(int position) {
+        byte[] chunk = chunk(position);
+        int at = offset(position);
+        free(slotOf(intAt(chunk, at + HASH), position));
+        chunk[at + STATE] = GONE;
+        records--;
+    }
+
+    /**
+     * Sets whether an identical copy is stored elsewhere.
+     */
+    void setClean(int position, boolean clean) {
+        chunk(position)[offset(position) + STATE] = clean ? CLEAN : DIRTY;
+    }
+
+    /**
+     * The array that holds the payload: {@link #payloadLength} bytes at {@link #payloadAt}.
+     */
+    byte[] chunk(int position) {
+        byte[] chunk = chunks[position >>> placeBits];
+        assert chunk != null : "record in an unallocated chunk";
+        return chunk;
+    }
+
+    int payloadAt(int position) {
+        return payloadAt(chunk(position), offset(position));
+    }
+
+    int payloadLength(int position) {
+        return intAt(chunk(position), offset(position) + PAYLOAD_LENGTH);
+    }
+
+    /**
+     * Marks the record as accessed, so that it survives the next sweep of its chunk.
+     */
+    void touch(int position) {
+        setTouched(position, true);
+    }
+
+    void setTouched(int position, boolean touched) {
+        chunk(position)[offset(position) + TOUCHED] = (byte) (touched ? 1 : 0);
+    }
+
+    boolean isTouched(int position) {
+        return chunk(position)[offset(position) + TOUCHED] != 0;
+    }
+
+    int size() {
+        return records;
+    }
+
+    /**
+     * Whether adding a record of this size would evict others.
+     */
+    boolean isFullFor(int keyLength, int payloadLength) {
+        return chunks.length == 0
+                || (chunkBytes - ends[current] < sizeOf(keyLength, payloadLength)
+                        && chunks[(current + 1) % chunks.length] != null);
+    }
+
+    /**
+     * Whether all chunks are in use, so that further additions cause evictions.
+     */
+    boolean isFull() {
+        return chunks.length == 0 || chunks[chunks.length - 1] != null;
+    }
+
+    void clear() {
+        Arrays.fill(chunks, null);
+        Arrays.fill(ends, 0);
+        table = emptyTable(MIN_TABLE);
+        records = 0;
+        current = 0;
+    }
+
+    /**
+     * Sweeps the oldest chunk and keeps its accessed records, up to half the chunk.
+     */
+    private void nextChunk() {
+        current = (current + 1) % chunks.length;
+        byte[] chunk = chunks[current];
+        if (chunk == null) {
+            return;
+        }
+        int end = ends[current];
+        int kept = 0;
+        for (int at = 0; at < end; ) {
+            int size = sizeAt(chunk, at);
+            if (chunk[at + STATE] != GONE) {
+                int hash = intAt(chunk, at + HASH);
+                int slot = slotOf(hash, position(current, at));
+                if (chunk[at + TOUCHED] != 0 && kept + size <= chunkBytes / 2) {
+                    chunk[at + TOUCHED] = 0;
+                    System.arraycopy(chunk, at, chunk, kept, size);
+                    table[slot] = entry(hash, position(current, kept));
+                    kept += size;
+                } else {
+                    if (chunk[at + STATE] == DIRTY) {
+                        evictions.evicted(hash, chunk, at, size);
+                    }
+                    free(slot);
+                    records--;
+                }
+            }
+            at += size;
+        }
+        ends[current] = kept;
+        evictions.settle();
+    }
+
+    private int slotOf(int hash, int position) {
+        int mask = table.length - 1;
+        int slot = hash & mask;
+        while ((int) table[slot] != position) {
+            slot = (slot + 1) & mask;
+        }
+        return slot;
+    }
+
+    /**
+     * Frees a slot and shifts back the entries whose probe sequence the gap would break.
+     */
+    private void free(int slot) {
+        int mask = table.length - 1;
+        int gap = slot;
+        for (int next = (gap + 1) & mask; table[next] != FREE; next = (next + 1) & mask) {
+            int home = (int) (table[next] >>> 32) & mask;
+            if (((next - home) & mask) >= ((next - gap) & mask)) {
+                table[gap] = table[next];
+                gap = next;
+            }
+        }
+        table[gap] = FREE;
+    }
+
+    private void grow() {
+        long[] larger = emptyTable(2 * table.length);
+        for (long entry : table) {
+            if (entry != FREE) {
+                insert(larger, (int) (entry >>> 32), (int) entry);
+            }
+        }
+        table = larger;
+    }
+
+    private static void insert(long[] target, int hash, int position) {
+        int mask = target.length - 1;
+        int slot = hash & mask;
+        while (target[slot] != FREE) {
+            slot = (slot + 1) & mask;
+        }
+        target[slot] = entry(hash, position);
+    }
+
+    private static long entry(int hash, int position) {
+        return ((long) hash << 32) | position;
+    }
+
+    private static long mix(long bits) {
+        return (bits * SECRET) ^ Math.multiplyHigh(bits, SECRET);
+    }
+
+    /**
+     * The size of the record at this offset.
+     */
+    static int sizeAt(byte[] chunk, int at) {
+        return sizeOf(shortAt(chunk, at + KEY_LENGTH), intAt(chunk, at + PAYLOAD_LENGTH));
+    }
+
+    /**
+     * The payload offset of the record at this offset.
+     */
+    static int payloadAt(byte[] chunk, int at) {
+        return at + HEADER_BYTES + shortAt(chunk, at + KEY_LENGTH);
+    }
+
+    static int payloadLengthAt(byte[] chunk, int at) {
+        return intAt(chunk, at + PAYLOAD_LENGTH);
+    }
+
+    /**
+     * Whether the record at this offset, which must be entirely in the array, has this key.
+     */
+    static boolean isOf(byte[] key, byte[] chunk, int at) {
+        int keyAt = at + HEADER_BYTES;
+        return shortAt(chunk, at + KEY_LENGTH) == key.length
+                && Arrays.equals(chunk, keyAt, keyAt + key.length, key, 0, key.length);
+    }
+
+    private static int sizeOf(int keyLength, int payloadLength) {
+        return (HEADER_BYTES + keyLength + payloadLength + Long.BYTES - 1) & -Long.BYTES;
+    }
+
+    private int position(int chunk, int offset) {
+        return (chunk << placeBits) + offset / Long.BYTES;
+    }
+
+    private int offset(int position) {
+        return (position & ((1 << placeBits) - 1)) * Long.BYTES;
+    }
+
+    private static int intAt(byte[] chunk, int at) {
+        return (int) INTS.get(chunk, at);
+    }
+
+    private static int shortAt(byte[] chunk, int at) {
+        return (short) SHORTS.get(chunk, at);
+    }
+
+    private static long[] emptyTable(int length) {
+        long[] empty = new long[length];
+        Arrays.fill(empty, FREE);
+        return empty;
+    }
+
+    private static VarHandle view(Class<?> array) {
+        return MethodHandles.byteArrayViewVarHandle(array, ByteOrder.nativeOrder());
+    }
+}

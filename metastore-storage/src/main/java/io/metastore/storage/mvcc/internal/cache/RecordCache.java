@@ -1,0 +1,134 @@
+package io.metastore.storage.mvcc.internal.cache;
+
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.internal.record.HeadRecord;
+import io.metastore.storage.mvcc.internal.record.History;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A thread-safe, bounded cache of the newest versions of recently used keys. Evicted records go to
+ * an optional {@link SpillFile}.
+ * <p>The cache always matches {@code kv}. The apply thread replaces records after each engine
+ * write. After a miss, a reader may insert its result only if the key was not written since its
+ * {@link #stamp}; otherwise it could restore an old version after the new one was evicted.
+ */
+public final class RecordCache implements AutoCloseable {
+    private final History history;
+    private final @Nullable SpillFile file;
+    private final CacheShard[] parts;
+    // Confined to the apply thread.
+    private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
+
+    /**
+     * Creates an empty cache.
+     *
+     * @param maxBytes the limit for records in memory, disabled below 16 KiB; the tables add 16 to
+     * 32 bytes per record, and 12 to 24 per spilled record
+     * @param maxSpillBytes the spill file's size limit, 0 for no file
+     * @param directory the spill file's directory, null for no file
+     * @param history loads the values of metadata-only records
+     */
+    public RecordCache(long maxBytes, long maxSpillBytes, @Nullable Path directory, History history) {
+        this.history = history;
+        this.parts = new CacheShard[KeyedBytes.parts(maxBytes)];
+        this.file = directory == null ? null : SpillFile.open(directory, maxSpillBytes);
+        long share = file == null ? 0 : file.capacity() / parts.length;
+        share -= share % SpillRegion.SEGMENT_BYTES;
+        for (int i = 0; i < parts.length; i++) {
+            SpillRegion region =
+                    file == null || share < SpillRegion.MIN_BYTES ? null : new SpillRegion(file, i * share, share);
+            parts[i] = new CacheShard(maxBytes / parts.length, file, region);
+        }
+    }
+
+    /**
+     * The newest version with its value, possibly a tombstone; null on a miss. May read the spill
+     * file.
+     */
+    public @Nullable KeyVersion get(Key key) {
+        int hash = KeyedBytes.hash(key.bytes());
+        return part(hash).get(key, hash, true);
+    }
+
+    /**
+     * Like {@link #get} for threads that must not block. Skips the spill file if its recent reads
+     * were slow.
+     */
+    @Nullable
+    KeyVersion getIfQuick(Key key) {
+        int hash = KeyedBytes.hash(key.bytes());
+        return part(hash).get(key, hash, false);
+    }
+
+    /**
+     * Apply thread: the newest version, possibly metadata only; null on a miss.
+     */
+    @Nullable
+    KeyVersion numbers(Key key) {
+        int hash = KeyedBytes.hash(key.bytes());
+        return part(hash).numbers(key, hash, history);
+    }
+
+    /**
+     * Take the stamp before the engine lookup, and pass it to {@link #offer}.
+     */
+    public int stamp(Key key) {
+        int hash = KeyedBytes.hash(key.bytes());
+        return part(hash).stamp(hash);
+    }
+
+    /** Adds the record that was found in the engine, unless the key may have been written since {@code stamp}. */
+    public void offer(Key key, byte[] stored, int stamp) {
+        int hash = KeyedBytes.hash(key.bytes());
+        part(hash).offer(key.bytes(), hash, stored, stamp);
+    }
+
+    /** Apply thread, when the engine holds the new version. */
+    public void written(KeyVersion head) {
+        int hash = KeyedBytes.hash(head.key().bytes());
+        part(hash).written(head, hash, scratch);
+    }
+
+    /** Drops a deleted key whose tombstone was erased. */
+    public void erased(Key key) {
+        int hash = KeyedBytes.hash(key.bytes());
+        part(hash).erased(key.bytes(), hash);
+    }
+
+    public void clear() {
+        for (CacheShard part : parts) {
+            part.clear();
+        }
+    }
+
+    /** Records in memory. */
+    public int size() {
+        int size = 0;
+        for (CacheShard part : parts) {
+            size += part.size();
+        }
+        return size;
+    }
+
+    /** Records in the file; some of them are in memory too, and newer there. */
+    int spilled() {
+        int spilled = 0;
+        for (CacheShard part : parts) {
+            spilled += part.spilled();
+        }
+        return spilled;
+    }
+
+    @Override
+    public void close() {
+        if (file != null) {
+            file.close();
+        }
+    }
+
+    private CacheShard part(int hash) {
+        return parts[KeyedBytes.part(hash, parts.length)];
+    }
+}

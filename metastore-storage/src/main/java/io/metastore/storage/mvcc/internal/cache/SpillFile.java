@@ -1,0 +1,159 @@
+package io.metastore.storage.mvcc.internal.cache;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An overflow file for a cache. A positional read from the page cache costs about a microsecond.
+ * The file is unlinked, so it disappears however the process exits, and it is never fsynced.
+ * Thread-safe.
+ * <p>After an I/O error the file is disabled and the cache continues without it.
+ */
+final class SpillFile implements AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(SpillFile.class);
+    private static final String NAME = "SPILL";
+    private static final long MIN_BYTES = 64L << 20;
+    /** Of what is free on the disk. */
+    private static final int SHARE_OF_FREE = 8;
+
+    /** A read that took longer has waited for the disk, or its thread for a processor. */
+    private static final long SLOW_NANOS = 500_000;
+
+    // Threads wait for processors now and then; only where more than one read of so many is slow, it is the disk.
+    private static final int POINTS = 64;
+    private static final int SLOW_POINTS = 4 * POINTS;
+    private static final int MAX_POINTS = 16 * POINTS;
+
+    private final FileChannel channel;
+    private final long capacity;
+    private final AtomicLong corruptReads = new AtomicLong();
+    // Up by POINTS for each slow read, down by one for each other. Written without order: a few may be lost.
+    private volatile int slowness;
+    private volatile boolean givenUp;
+
+    SpillFile(FileChannel channel, long capacity) {
+        this.channel = channel;
+        this.capacity = capacity;
+    }
+
+    /**
+     * Makes an empty one of up to {@code maxBytes}, less where the disk has little room. It takes that room as it fills.
+     *
+     * @return null if there is no room, or the disk refuses
+     */
+    static @Nullable SpillFile open(Path directory, long maxBytes) {
+        try {
+            long capacity = Math.min(maxBytes, directory.toFile().getUsableSpace() / SHARE_OF_FREE);
+            if (capacity < Math.min(MIN_BYTES, maxBytes) || maxBytes == 0) {
+                return null;
+            }
+            Path file = directory.resolve(NAME);
+            FileChannel channel = FileChannel.open(
+                    file,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.TRUNCATE_EXISTING,
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE,
+                    // Unix unlinks the file at once; Windows deletes it with its last handle.
+                    StandardOpenOption.DELETE_ON_CLOSE);
+            return new SpillFile(channel, capacity);
+        } catch (IOException failure) {
+            log.warn("cannot create the cache spill file in {}", directory, failure);
+            return null;
+        }
+    }
+
+    long capacity() {
+        return capacity;
+    }
+
+    /** Whether reads have lately waited for the disk. */
+    boolean isSlow() {
+        return slowness >= SLOW_POINTS;
+    }
+
+    /** Fills {@code target} from {@code position} on as far as there are bytes, and returns how far; -1 if given up. */
+    int read(byte[] target, int from, int to, long position) {
+        if (givenUp) {
+            return -1;
+        }
+        try {
+            long begin = System.nanoTime();
+            ByteBuffer buffer = ByteBuffer.wrap(target, from, to - from);
+            int read = channel.read(buffer, position);
+            while (read > 0 && buffer.hasRemaining()) {
+                read = channel.read(buffer, position + buffer.position() - from);
+            }
+            judge(System.nanoTime() - begin);
+            return buffer.position() - from;
+        } catch (IOException failure) {
+            giveUp(failure);
+            return -1;
+        }
+    }
+
+    /** Whether that was written. */
+    boolean write(byte[] source, int length, long position) {
+        if (givenUp) {
+            return false;
+        }
+        try {
+            ByteBuffer buffer = ByteBuffer.wrap(source, 0, length);
+            while (buffer.hasRemaining()) {
+                channel.write(buffer, position + buffer.position());
+            }
+            return true;
+        } catch (IOException failure) {
+            giveUp(failure);
+            return false;
+        }
+    }
+
+    /** Logs the 1st, 2nd, 4th, 8th, ... failed checksum, so that a bad disk cannot flood the log. */
+    void reportCorruption(long position) {
+        long count = corruptReads.incrementAndGet();
+        if (!givenUp && Long.bitCount(count) == 1) {
+            log.warn(
+                    "corrupt record in the cache spill file, treated as a cache miss offset={} total={}",
+                    position,
+                    count);
+        }
+    }
+
+    long corruptReads() {
+        return corruptReads.get();
+    }
+
+    @Override
+    public void close() {
+        givenUp = true;
+        try {
+            channel.close();
+        } catch (IOException failure) {
+            log.warn("failed to close the cache spill file", failure);
+        }
+    }
+
+    private void judge(long nanos) {
+        int points = slowness;
+        if (nanos > SLOW_NANOS) {
+            slowness = Math.min(points + POINTS, MAX_POINTS);
+        } else if (points > 0) {
+            slowness = points - 1;
+        }
+    }
+
+    private void giveUp(IOException failure) {
+        if (!givenUp) {
+            givenUp = true;
+            log.warn("the cache spill file is disabled: reads of rarely used keys get slower", failure);
+        }
+    }
+}

@@ -1,0 +1,168 @@
+package io.metastore.storage.mvcc.internal.compaction;
+
+import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.Cursor;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.record.HistoryCursor;
+import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.PublishedView;
+import io.metastore.storage.mvcc.internal.txn.ReadTxn;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.zip.CRC32C;
+
+/**
+ * The hash that etcd members compare: CRC-32C over {@code "key"} and each record up to a revision.
+ * At or below the compact revision it includes only the records that a compaction to that revision
+ * keeps.
+ * <p>Hashing is slow and a snapshot restore waits for all readers, so it stops early if a restore
+ * is pending. The result must then be discarded.
+ */
+public final class KvHasher {
+    private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);
+
+    private final ReadTxn txn;
+    private final long compacted;
+    private final long revision;
+
+    private final CRC32C crc = new CRC32C();
+
+    public KvHasher(ReadTxn txn, long compacted, long revision) {
+        this.txn = txn;
+
+        this.compacted = compacted;
+        this.revision = revision;
+    }
+
+    /** The HashKV of the revision under the compact revision. */
+    int hashLive() {
+        return hash(liveKeys() > keysPutAgain());
+    }
+
+    /**
+     * The hash that a compaction to the revision keeps, before it erases; the compact revision is that of the compaction
+     * before.
+     */
+    public int hashCompaction() {
+        return hash(hasTombstoneAtRevision() || liveKeys() > 0);
+    }
+
+    /** A hash of all replicated buckets; what compaction may or may not have erased yet makes no difference. */
+    public int hashState(KvEngine engine) {
+        hash(true);
+        for (Bucket bucket : new Bucket[] {Bucket.LEASE, Bucket.LEASE_KEY, Bucket.AUTH, Bucket.MEMBER, Bucket.ALARM}) {
+            crc.update(bucket.name().getBytes(StandardCharsets.US_ASCII));
+            try (Cursor cursor = engine.cursor(bucket, null, null)) {
+                while (cursor.next()) {
+                    crc.update(cursor.key());
+                    crc.update(cursor.value());
+                }
+            }
+        }
+        return (int) crc.getValue();
+    }
+
+    /**
+     * @param keepsAny without anything to keep, etcd hashes all that it has. That is taken to be what the last compaction leaves, also
+     *     where it is still erasing: else members with equal content could tell different hashes
+     */
+    private int hash(boolean keepsAny) {
+        RevisionSet superseded = supersededBelowMark(keepsAny ? revision : compacted);
+        crc.update(SEED);
+        try (HistoryCursor cursor = txn.history().walk(0, 0, revision)) {
+            while (cursor.next() && !txn.isReplaced()) {
+                byte[] stored = cursor.stored();
+                RecordHeader record = RecordHeader.decode(stored, stored.length);
+                boolean isErasable = record.main() <= compacted
+                        && (record.tombstone() || superseded.contains(record.main(), record.sub()));
+                if (!isErasable) {
+                    update(cursor.revisionKey(), record, stored);
+                }
+            }
+        }
+        return (int) crc.getValue();
+    }
+
+    /** @param upTo the last revision whose changes count */
+    private RevisionSet supersededBelowMark(long upTo) {
+        RevisionSet superseded = new RevisionSet();
+        if (compacted > 0) {
+            try (HistoryCursor cursor = txn.history().walk(0, 0, upTo)) {
+                while (cursor.next() && !txn.isReplaced()) {
+                    RecordHeader record = cursor.record();
+                    if (record.supersedes() && record.supersededMain() <= compacted) {
+                        superseded.add(record.supersededMain(), record.supersededSub());
+                    }
+                }
+            }
+        }
+        return superseded;
+    }
+
+    private long liveKeys() {
+        try {
+            return new PublishedView(txn, revision).count(KeyRange.ALL);
+        } catch (IllegalStateException aborted) {
+            if (!txn.isReplaced()) {
+                throw aborted;
+            }
+            return 0; // A snapshot restore has begun, so the caller discards the hash.
+        }
+    }
+
+    /**
+     * How many keys the revision deleted and then put for good. They live, but etcd does not count them among what it keeps: it looks no
+     * further than to their tombstones ({@code keyIndex.doCompact}).
+     */
+    private int keysPutAgain() {
+        // The puts first, of which a request has few; it may delete millions.
+        Map<Key, Long> subOfPut = new HashMap<>();
+        try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
+            while (cursor.next() && !txn.isReplaced()) {
+                if (!cursor.record().tombstone()) {
+                    subOfPut.put(cursor.change().key(), cursor.sub());
+                }
+            }
+        }
+        Set<Key> again = new HashSet<>();
+        try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
+            while (cursor.next() && !txn.isReplaced()) {
+                if (cursor.record().tombstone()) {
+                    Key key = cursor.change().key();
+                    if (subOfPut.getOrDefault(key, -1L) > cursor.sub()) {
+                        again.add(key);
+                    } else {
+                        again.remove(key);
+                    }
+                }
+            }
+        }
+        return again.size();
+    }
+
+    private boolean hasTombstoneAtRevision() {
+        try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
+            while (cursor.next()) {
+                if (cursor.record().tombstone()) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
+
+    private void update(byte[] revisionKey, RecordHeader record, byte[] stored) {
+        crc.update(revisionKey, 0, Long.BYTES);
+        crc.update('_');
+        crc.update(revisionKey, Long.BYTES, Long.BYTES);
+        if (record.tombstone()) {
+            crc.update('t');
+        }
+        crc.update(stored, stored.length - record.keyValueBytes(), record.keyValueBytes());
+    }
+}

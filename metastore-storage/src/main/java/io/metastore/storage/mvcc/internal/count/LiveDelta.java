@@ -1,0 +1,8 @@
+package io.metastore.storage.mvcc.internal.count;
+
+import io.metastore.storage.mvcc.Key;
+
+/**
+ * The creation (+1) or deletion (-1) of a key at a revision.
+ */
+public record LiveDelta(Key key, long revision, int sign) {}

@@ -1,0 +1,91 @@
+package io.metastore.storage.mvcc.internal.txn;
+
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.RangeQuery;
+import io.metastore.storage.mvcc.RangeResult;
+import io.metastore.storage.mvcc.ResponseTooLargeException;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.WouldBlockException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The published key space at one revision, as far as it is in memory. Lets an event loop serve a small range without a
+ * thread switch. Every method throws {@link WouldBlockException} instead of reading the engine.
+ *
+ * @param single the newest record of the requested key, for a single-key read
+ */
+public record CachedView(
+        ReadTxn txn, long revision, @Nullable KeyVersion single) implements HeadSource {
+    /** Larger range responses are built on the read pool. */
+    private static final int MAX_RANGE_BYTES = 256 << 10;
+
+    /** Returns null if the query needs the engine or is too large. */
+    public static @Nullable RangeResult tryRead(ReadTxn txn, RangeQuery query) {
+        long current = txn.revision();
+        long revision = query.revision() <= 0 ? current : query.revision();
+        if (query.range().isSingleKey()) {
+            KeyVersion newest = query.countOnly()
+                    ? null
+                    : txn.keys().newestIfHot(query.range().start());
+            return newest == null || newest.modRevision() > revision
+                    ? null
+                    : new RangeReader(query, new CachedView(txn, revision, newest), 0, Long.MAX_VALUE).read(current);
+        }
+        if (revision < current) {
+            return null; // The cost of counting at an old revision has no small bound.
+        }
+        long maxBytes = Math.min(MAX_RANGE_BYTES, txn.config().maxReadBytes());
+        try {
+            return new RangeReader(query, new CachedView(txn, revision, null), 0, maxBytes).read(current);
+        } catch (WouldBlockException | ResponseTooLargeException notHere) {
+            return null;
+        }
+    }
+
+    @Override
+    public @Nullable KeyVersion metadata(Key key) {
+        return Objects.requireNonNull(single).isTombstone() ? null : single;
+    }
+
+    @Override
+    public Heads heads(KeyRange range, boolean reverse) {
+        IndexCursor cursor = new IndexCursor(txn, range, reverse, revision, false);
+        return () -> {
+            KeyVersion head = cursor.next();
+            requireUnchanged(cursor);
+            return head;
+        };
+    }
+
+    @Override
+    public long count(KeyRange range) {
+        return txn.counts().count(range, revision, false, edge -> {
+            long count = 0;
+            IndexCursor cursor = new IndexCursor(txn, edge, false, revision, false);
+            while (cursor.nextPage()) {
+                requireUnchanged(cursor);
+                count += cursor.page().size();
+            }
+            return count;
+        });
+    }
+
+    @Override
+    public KeyVersion slim(KeyVersion head) {
+        return head;
+    }
+
+    @Override
+    public void fill(List<KeyVersion> heads) {
+        txn.values().fill(heads, false);
+    }
+
+    private static void requireUnchanged(IndexCursor cursor) {
+        if (cursor.pageChanged()) {
+            throw WouldBlockException.INSTANCE;
+        }
+    }
+}

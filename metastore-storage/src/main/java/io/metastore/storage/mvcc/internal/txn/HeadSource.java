@@ -1,0 +1,85 @@
+package io.metastore.storage.mvcc.internal.txn;
+
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.cache.ValueLoader;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The live versions of keys at one revision. Versions may come without their values; {@link #fill} loads those. */
+public interface HeadSource {
+    /** The live version of a key, or null. */
+    @Nullable
+    KeyVersion metadata(Key key);
+
+    /** Like {@link #metadata}, with the value loaded. */
+    default @Nullable KeyVersion head(Key key) {
+        KeyVersion head = metadata(key);
+        if (head == null || head.isFull()) {
+            return head;
+        }
+        List<KeyVersion> one = Arrays.asList(head);
+        fill(one);
+        return one.get(0);
+    }
+
+    /** The live versions in a range, in ascending or descending key order. */
+    Heads heads(KeyRange range, boolean reverse);
+
+    long count(KeyRange range);
+
+    /** Drops the value of a version if it can be loaded again. */
+    KeyVersion slim(KeyVersion head);
+
+    /** Replaces each version in the list by the same version with its value. */
+    void fill(List<KeyVersion> heads);
+
+    /** Loads values ahead of the iteration. Batches double in size, so stopping early wastes at most half the reads. */
+    default Heads withValues(Heads heads) {
+        return new Heads() {
+            private final List<KeyVersion> batch = new ArrayList<>();
+            private int position;
+
+            @Override
+            public @Nullable KeyVersion next() {
+                if (position == batch.size()) {
+                    int keys = Math.min(2 * position + 1, ValueLoader.BATCH_KEYS);
+                    batch.clear();
+                    position = 0;
+                    long bytes = 0;
+                    while (batch.size() < keys && bytes < ValueLoader.BATCH_BYTES) {
+                        KeyVersion head = heads.next();
+                        if (head == null) {
+                            break;
+                        }
+                        batch.add(head);
+                        bytes += head.keyValueLength();
+                    }
+                    fill(batch);
+                }
+                return batch.isEmpty() ? null : batch.get(position++);
+            }
+        };
+    }
+
+    /** An iterator over versions. */
+    interface Heads {
+        /** The next version; null at and after the end. */
+        @Nullable
+        KeyVersion next();
+
+        /** Stops at the first version that fails the test. */
+        default boolean allMatch(Predicate<KeyVersion> test) {
+            for (KeyVersion head = next(); head != null; head = next()) {
+                if (!test.test(head)) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+}

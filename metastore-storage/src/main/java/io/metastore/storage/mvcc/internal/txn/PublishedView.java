@@ -1,0 +1,107 @@
+package io.metastore.storage.mvcc.internal.txn;
+
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.index.VersionIndex;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The published key space at one revision. The records that it finds may be newer than that revision, never older, and
+ * newer ones are resolved through the {@link VersionIndex}. The view takes no engine snapshot, so the caller must check
+ * afterwards that no compaction has passed the revision.
+ */
+public final class PublishedView implements HeadSource {
+    private final ReadTxn txn;
+
+    private final long revision;
+
+    public PublishedView(ReadTxn txn, long revision) {
+        this.txn = txn;
+        this.revision = revision;
+    }
+
+    /** The view at a revision that a client requested; see {@link ReadTxn#requireReadable}. */
+    public static PublishedView at(ReadTxn txn, long revision) {
+        txn.requireReadable(revision);
+        return new PublishedView(txn, revision);
+    }
+
+    @Override
+    public @Nullable KeyVersion metadata(Key key) {
+        KeyVersion newest = txn.keys().newestIfHot(key);
+        return resolve(newest == null ? txn.keys().newestMetadata(key) : newest);
+    }
+
+    @Override
+    public @Nullable KeyVersion head(Key key) {
+        if (revision < txn.revision()) {
+            return HeadSource.super.head(key);
+        }
+        KeyVersion head = resolve(txn.keys().newest(key));
+        return head == null ? null : head.full();
+    }
+
+    private @Nullable KeyVersion resolve(@Nullable KeyVersion newest) {
+        return newest == null ? null : txn.versions().aliveAt(newest, revision);
+    }
+
+    @Override
+    public Heads heads(KeyRange range, boolean reverse) {
+        return resolveAll(new IndexCursor(txn, range, reverse, revision, true));
+    }
+
+    /** Like {@link #heads} in key order, for a stream that reads about {@code keys} values once. */
+    public Heads stream(KeyRange range, long keys) {
+        return resolveAll(new IndexCursor(txn, range, false, revision, true).streaming(keys));
+    }
+
+    private Heads resolveAll(IndexCursor cursor) {
+        return () -> {
+            for (KeyVersion newest = cursor.next(); newest != null; newest = cursor.next()) {
+                txn.checkSettled();
+                KeyVersion head = resolve(newest);
+                if (head != null) {
+                    return head;
+                }
+            }
+            return null;
+        };
+    }
+
+    @Override
+    public long count(KeyRange range) {
+        if (range.isSingleKey()) {
+            return metadata(range.start()) == null ? 0 : 1;
+        }
+        return txn.counts().count(range, revision, true, this::scanCount);
+    }
+
+    @Override
+    public KeyVersion slim(KeyVersion head) {
+        return head.slim(txn.history());
+    }
+
+    @Override
+    public void fill(List<KeyVersion> heads) {
+        txn.checkSettled();
+        txn.values().fill(heads, true);
+    }
+
+    private long scanCount(KeyRange range) {
+        long count = 0;
+        IndexCursor cursor = new IndexCursor(txn, range, false, revision, true);
+        while (cursor.nextPage()) {
+            txn.checkSettled();
+            if (cursor.pageChanged()) {
+                for (KeyVersion newest : cursor.page()) {
+                    count += txn.versions().isAliveAt(newest, revision) ? 1 : 0;
+                }
+            } else {
+                count += cursor.page().size();
+            }
+        }
+        return count;
+    }
+}

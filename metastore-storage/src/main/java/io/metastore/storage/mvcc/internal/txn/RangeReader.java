@@ -1,0 +1,268 @@
+package io.metastore.storage.mvcc.internal.txn;
+
+import io.metastore.api.rpc.RangeRequest.SortOrder;
+import io.metastore.api.rpc.RangeRequest.SortTarget;
+import io.metastore.storage.mvcc.BodyBuilder;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.RangePage;
+import io.metastore.storage.mvcc.RangeQuery;
+import io.metastore.storage.mvcc.RangeResult;
+import io.metastore.storage.mvcc.ResponseBody;
+import io.metastore.storage.mvcc.ResponseTooLargeException;
+import io.metastore.storage.mvcc.internal.index.IndexPage;
+import io.metastore.storage.mvcc.internal.record.KeyVersion;
+import io.metastore.storage.mvcc.internal.record.SingleBody;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evaluates a range query with etcd's semantics. Keys are filtered, sorted and limited by their metadata, and only the
+ * values of the response are loaded (all candidates' values for a sort by value). A sort target without a sort order
+ * sorts ascending, but only the first {@code limit + 1} keys.
+ */
+public final class RangeReader {
+    private static final int KVS = 2;
+    private static final int MORE = 3;
+    private static final int COUNT = 4;
+
+    /** Heap used by a response entry in addition to its key and value. */
+    public static final int ENTRY_BYTES = 96;
+    /** A limited sort drops candidates when it has this many more than twice the limit. */
+    private static final int SPARE_ENTRIES = 16;
+    /** Entries collected before their values are loaded. */
+    private static final int BATCH_ENTRIES = 1024;
+
+    private final RangeQuery query;
+    private final HeadSource source;
+    private final long maxBytes;
+    private long bytes;
+
+    /**
+     * Prepares one read.
+     *
+     * @param bytes memory already held by earlier reads of the same request
+     * @param maxBytes memory that the request may hold
+     */
+    public RangeReader(RangeQuery query, HeadSource source, long bytes, long maxBytes) {
+        this.bytes = bytes;
+        this.maxBytes = maxBytes;
+        this.query = query;
+        this.source = source;
+    }
+
+    /** Memory held by the request, including this result. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /**
+     * Evaluates the query.
+     *
+     * @param storeRevision the revision for the response header
+     */
+    public RangeResult read(long storeRevision) {
+        if (query.countOnly()) {
+            long count = source.count(query.range());
+            return new RangeResult(
+                    storeRevision, new BodyBuilder(0).varint(COUNT, count).build(), 0, count, false);
+        }
+        if (query.range().isSingleKey()) {
+            return readOne(storeRevision);
+        }
+        return query.target() == SortTarget.KEY ? readInKeyOrder(storeRevision) : readSorted(storeRevision);
+    }
+
+    /** Reads one chunk of a stream. It ends after {@code maxKeys} entries or with the one that reaches the byte limit. */
+    public RangePage readPage(HeadSource.Heads heads, int maxKeys) {
+        List<KeyVersion> found = new ArrayList<>();
+        KeyVersion head = heads.next();
+        for (; head != null && found.size() < maxKeys && (found.isEmpty() || bytes < maxBytes); head = heads.next()) {
+            found.add(needsValues() ? head : source.slim(head));
+            bytes += responseBytes(head);
+        }
+        if (query.target() == SortTarget.VALUE) {
+            source.fill(found);
+        }
+        if (query.target() != SortTarget.KEY) {
+            found.sort(order());
+        }
+        BodyBuilder body = new BodyBuilder();
+        append(body, found);
+        return new RangePage(body.build(), found.size(), head == null ? null : head.key());
+    }
+
+    private RangeResult readOne(long storeRevision) {
+        Key key = query.range().start();
+        KeyVersion head = query.keysOnly() || query.isFiltered() ? source.metadata(key) : source.head(key);
+        if (head == null) {
+            return new RangeResult(storeRevision, ResponseBody.EMPTY, 0, 0, false);
+        }
+        if (!passesFilter(head)) {
+            return new RangeResult(
+                    storeRevision, new BodyBuilder(0).varint(COUNT, 1).build(), 0, 1, false);
+        }
+        if (query.keysOnly() || !head.isFull()) {
+            return result(storeRevision, Arrays.asList(head), 1, false);
+        }
+        hold(ENTRY_BYTES + head.keyValueLength());
+        return new RangeResult(storeRevision, SingleBody.of(head), 1, 1, false);
+    }
+
+    private RangeResult readInKeyOrder(long storeRevision) {
+        HeadSource.Heads heads = source.heads(query.range(), query.order() == SortOrder.DESCEND);
+        BodyBuilder body = new BodyBuilder();
+        List<KeyVersion> batch = new ArrayList<>();
+        int found = 0;
+        long seen = 0;
+        boolean more = false;
+        for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
+            seen++;
+            if (!passesFilter(head)) {
+                continue;
+            }
+            if (query.limit() > 0 && found == query.limit()) {
+                more = true;
+                break;
+            }
+            found++;
+            hold(responseBytes(head));
+            batch.add(
+                    query.keysOnly() && head.keyValueLength() > IndexPage.MAX_INLINE_BYTES ? source.slim(head) : head);
+            if (batch.size() == BATCH_ENTRIES) {
+                append(body, batch);
+                batch.clear();
+            }
+        }
+        append(body, batch);
+        long count = more ? source.count(query.range()) : seen;
+        body.bool(MORE, more).varint(COUNT, count);
+        return new RangeResult(storeRevision, body.build(), found, count, more);
+    }
+
+    private RangeResult readSorted(long storeRevision) {
+        long heldBefore = bytes;
+        Candidates candidates = new Candidates();
+        HeadSource.Heads heads = query.target() == SortTarget.VALUE ? source.withValues(candidates) : candidates;
+        Comparator<KeyVersion> order = order();
+        List<KeyVersion> found = new ArrayList<>();
+        KeyVersion worstKept = null;
+        for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
+            if (worstKept != null && order.compare(head, worstKept) >= 0) {
+                continue;
+            }
+            KeyVersion kept = keepsValueWhileSorting(head) ? head : source.slim(head);
+            found.add(kept);
+            hold(heldBytes(kept));
+            if (query.limit() > 0 && (found.size() - SPARE_ENTRIES) / 2 > query.limit()) {
+                sortAndLimit(found, order);
+                worstKept = found.get(found.size() - 1);
+            }
+        }
+        sortAndLimit(found, order);
+        bytes = heldBefore;
+        long count = candidates.isCutOff() ? source.count(query.range()) : candidates.seen;
+        return result(storeRevision, found, count, candidates.passed > found.size());
+    }
+
+    /** The versions that take part in a sort, in key order. */
+    private final class Candidates implements HeadSource.Heads {
+        private final HeadSource.Heads heads = source.heads(query.range(), false);
+        private final boolean limitsFirst = query.limit() > 0 && query.isKeyOrdered() && !query.isFiltered();
+        private long seen;
+        private long passed;
+
+        boolean isCutOff() {
+            return limitsFirst && passed > query.limit();
+        }
+
+        @Override
+        public @Nullable KeyVersion next() {
+            for (KeyVersion head = isCutOff() ? null : heads.next(); head != null; head = heads.next()) {
+                seen++;
+                if (passesFilter(head)) {
+                    passed++;
+                    return head;
+                }
+            }
+            return null;
+        }
+    }
+
+    private boolean keepsValueWhileSorting(KeyVersion head) {
+        return query.target() == SortTarget.VALUE
+                || (!query.keysOnly() && (query.limit() <= 0 || head.keyValueLength() <= IndexPage.MAX_INLINE_BYTES));
+    }
+
+    private void sortAndLimit(List<KeyVersion> found, Comparator<KeyVersion> order) {
+        found.sort(order);
+        while (query.limit() > 0 && found.size() > query.limit()) {
+            bytes -= heldBytes(found.remove(found.size() - 1));
+        }
+    }
+
+    private int responseBytes(KeyVersion head) {
+        return ENTRY_BYTES + (needsValues() ? head.keyValueLength() : head.key().length());
+    }
+
+    private boolean needsValues() {
+        return !query.keysOnly() || query.target() == SortTarget.VALUE;
+    }
+
+    private static int heldBytes(KeyVersion head) {
+        return ENTRY_BYTES + (head.isFull() ? head.keyValueLength() : 0);
+    }
+
+    private void hold(int more) {
+        bytes += more;
+        if (bytes > maxBytes) {
+            throw new ResponseTooLargeException(bytes, maxBytes);
+        }
+    }
+
+    private boolean passesFilter(KeyVersion head) {
+        return isWithin(head.modRevision(), query.minModRevision(), query.maxModRevision())
+                && isWithin(head.createRevision(), query.minCreateRevision(), query.maxCreateRevision());
+    }
+
+    private static boolean isWithin(long revision, long min, long max) {
+        return (min == 0 || revision >= min) && (max == 0 || revision <= max);
+    }
+
+    /** Ties stay in ascending key order, also in a descending sort: the sort is stable and its input is in key order. */
+    private Comparator<KeyVersion> order() {
+        Comparator<KeyVersion> ascending =
+                switch (query.target()) {
+                    case KEY, UNRECOGNIZED -> Comparator.comparing(KeyVersion::key);
+                    case VERSION -> Comparator.comparingLong(KeyVersion::version);
+                    case CREATE -> Comparator.comparingLong(KeyVersion::createRevision);
+                    case MOD -> Comparator.comparingLong(KeyVersion::modRevision);
+                    case VALUE -> KeyVersion::compareValue;
+                };
+        return query.order() == SortOrder.DESCEND ? ascending.reversed() : ascending;
+    }
+
+    private RangeResult result(long storeRevision, List<KeyVersion> heads, long count, boolean more) {
+        BodyBuilder body = new BodyBuilder();
+        heads.forEach(head -> hold(responseBytes(head)));
+        append(body, heads);
+        body.bool(MORE, more).varint(COUNT, count);
+        return new RangeResult(storeRevision, body.build(), heads.size(), count, more);
+    }
+
+    /** As in etcd, a keys-only entry has no value, and has its lease only in a sort by value. */
+    private void append(BodyBuilder body, List<KeyVersion> heads) {
+        if (!query.keysOnly()) {
+            source.fill(heads);
+        }
+        for (KeyVersion head : heads) {
+            if (query.keysOnly()) {
+                body.message(KVS, head.keyValueWithoutValue(query.target() == SortTarget.VALUE));
+            } else {
+                body.message(KVS, head.buffer(), head.offset(), head.keyValueLength());
+            }
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.metastore.storage.mvcc.internal.txn;
+
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.internal.cache.ClockCache;
+import io.metastore.storage.mvcc.internal.cache.CurrentKeys;
+import io.metastore.storage.mvcc.internal.cache.ValueLoader;
+import io.metastore.storage.mvcc.internal.index.KeyIndex;
+import io.metastore.storage.mvcc.internal.index.VersionIndex;
+import io.metastore.storage.mvcc.internal.record.History;
+
+/**
+ * The in-memory structures that speed up range reads. All are derived from the engine's content on demand, so a restart
+ * or a snapshot restore starts with a new, empty set.
+ */
+public record ReadCaches(
+        KeyIndex index, VersionIndex versions, ValueLoader values, ClockCache<KeyRange, ChangePlan> plans) {
+
+    /** Together they use at most {@code maxBytes}. */
+    static ReadCaches empty(CurrentKeys keys, History history, long maxBytes, Runnable checkSettled) {
+        long sixteenth = maxBytes / 16;
+        return new ReadCaches(
+                new KeyIndex(keys, history, 5 * sixteenth, checkSettled),
+                new VersionIndex(history, 3 * sixteenth),
+                new ValueLoader(history, keys, 7 * sixteenth),
+                new ClockCache<>(sixteenth));
+    }
+
+    public long bytes() {
+        return index.bytes() + versions.bytes() + values.bytes() + plans.bytes();
+    }
+}

@@ -65,7 +65,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             } else {
                 List<URI> mine = cluster.requireFounder(config.name(), config.advertisePeerUrls());
                 found = founding(cluster, mine);
-                refuseIfStartedBefore(found, others(cluster, mine), dialer);
+                checkInitialPeers(found, others(cluster, mine), dialer);
             }
         } catch (ConfigException wrong) {
             throw new StartException(String.valueOf(wrong.getMessage()), wrong);
@@ -213,21 +213,33 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
 
     /**
      * Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
-     * relies on entries that it no longer has.
+     * relies on entries that it no longer has. Also checks that it would not form a second cluster beside a listed peer.
      */
-    private static void refuseIfStartedBefore(Bootstrap found, List<URI> others, PeerDialer dialer)
+    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer)
             throws StartException {
         if (found.founders.size() == 1) {
             return;
         }
-        Optional<MembersResponse> cluster = PeerDiscovery.askAny(dialer, others);
-        boolean known = cluster.isPresent()
-                && cluster.get().getClusterId() == found.identity.clusterId()
-                && cluster.get().getMembersList().stream()
-                        .map(Member::fromProto)
-                        .anyMatch(member -> member.id() == found.identity.memberId() && hasRun(member));
-        if (known) {
-            throw dataIsGone(found.identity.memberId());
+        List<URI> foreign = new ArrayList<>();
+        for (URI url : others) {
+            MembersResponse cluster = PeerDiscovery.askAny(dialer, List.of(url)).orElse(null);
+            if (cluster == null) {
+                continue;
+            }
+            if (cluster.getClusterId() != found.identity.clusterId()) {
+                foreign.add(url);
+            } else if (cluster.getMembersList().stream()
+                    .map(Member::fromProto)
+                    .anyMatch(member -> member.id() == found.identity.memberId() && hasRun(member))) {
+                throw dataIsGone(found.identity.memberId());
+            } else {
+                return; // this member's cluster is running already
+            }
+        }
+        if (!foreign.isEmpty()) {
+            throw new StartException("cannot form a new cluster: the listed peers " + foreign
+                    + " belong to another cluster; join that cluster (add this member, and start it with"
+                    + " --initial-cluster-state=existing), or stop those peers");
         }
     }
 

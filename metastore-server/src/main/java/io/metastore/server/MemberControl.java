@@ -2,6 +2,7 @@ package io.metastore.server;
 
 import io.grpc.Channel;
 import io.metastore.server.bootstrap.StoreAdmin;
+import io.metastore.server.replication.Replica;
 import java.net.URI;
 import java.util.Set;
 
@@ -27,6 +28,13 @@ public final class MemberControl {
     /** Returns the leader that this member knows, or 0. */
     public long leaderId() {
         return server.running().replica().raft().leadership().leaderMemberId();
+    }
+
+    /** Whether both the member list and the Raft configuration have this member as a voter. */
+    public boolean isVoter() {
+        Replica replica = server.running().replica();
+        return replica.state().members().find(replica.memberId()).filter(self -> !self.learner()).isPresent()
+                && replica.raft().members().voters().contains(replica.memberId());
     }
 
     public StoreAdmin admin() {

@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
 /**
  * One cluster member, run as a process or embedded in another program. Thread-safe.
  *
+ * <p>Applications should start with {@code io.metastore.embedded.MetaStore} in the metastore-embedded artifact, which has a
+ * typed client and relocated dependencies. Use this class for raw gRPC stubs or a Micrometer registry.
+ *
  * <p>A server starts once. It runs until it is closed, is removed from its cluster, or has a fatal error such as corrupt data
  * or a failed disk write. After a fatal error it rejects all calls at once, gives up leadership, closes itself, fails
  * {@link #whenTerminated} and then calls the {@linkplain Builder#onFatal handler}.

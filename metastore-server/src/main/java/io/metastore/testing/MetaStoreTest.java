@@ -19,7 +19,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>What a test may take as a parameter: see {@link MetaStoreExtension}, which sets more than this can.
+ * <p>{@link MetaStoreExtension} lists the parameters that a test can take, and has more options.
+ *
+ * <p>Use this annotation for tests of raw gRPC stubs. Otherwise prefer {@code io.metastore.embedded.testing.MetaStoreTest} in
+ * the metastore-embedded artifact, which adds clusters, faults, TLS and a typed client.
  */
 @Documented
 @Inherited

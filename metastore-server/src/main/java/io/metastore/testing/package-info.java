@@ -1,4 +1,7 @@
-/** Members for the tests of other programs. Needs JUnit 5 on the class path, which is an optional dependency of this module. */
+/**
+ * A single member for JUnit 5 tests that use raw gRPC stubs. Other tests should use {@code io.metastore.embedded.testing} in the
+ * metastore-embedded artifact.
+ */
 @NullMarked
 package io.metastore.testing;
 

@@ -16,6 +16,7 @@ import io.metastore.server.replication.Replica;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
+import io.metastore.storage.cluster.Member;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.DiskSpaceException;
 import io.metastore.storage.state.Outcome;
@@ -31,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the replicated state for test fixtures. It proposes commands as the member itself, so it needs no credentials.
+ * Changes the replicated state for test fixtures and embedded members. It proposes commands as the member itself, so it needs no credentials.
  * Methods block, and throw {@link IllegalStateException} if the cluster does not commit.
  */
 public final class StoreAdmin {
@@ -117,6 +118,16 @@ public final class StoreAdmin {
         apply(new Command.Compact(
                 CompactionRequest.newBuilder().setRevision(revision).build()));
         return revision;
+    }
+
+    /** Stores the peer URLs of a cluster's only member, which may have had no peer port at its first start. */
+    public void updatePeerUrlsIfAlone(List<String> urls) {
+        List<Member> members = state.members().members();
+        if (members.size() == 1 && !members.get(0).peerUrls().equals(urls)) {
+            await(() -> replica.proposer()
+                    .submit(new Command.UpdateMember(replica.memberId(), urls))
+                    .thenAccept(Outcome::orThrow));
+        }
     }
 
     /** Returns whether the lease existed. */

@@ -33,7 +33,11 @@ public final class MemberControl {
     /** Whether both the member list and the Raft configuration have this member as a voter. */
     public boolean isVoter() {
         Replica replica = server.running().replica();
-        return replica.state().members().find(replica.memberId()).filter(self -> !self.learner()).isPresent()
+        return replica.state()
+                        .members()
+                        .find(replica.memberId())
+                        .filter(self -> !self.learner())
+                        .isPresent()
                 && replica.raft().members().voters().contains(replica.memberId());
     }
 

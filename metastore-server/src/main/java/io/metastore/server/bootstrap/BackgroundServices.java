@@ -10,7 +10,10 @@ import io.metastore.server.cluster.MembershipKeeper;
 import io.metastore.server.cluster.SelfPromotion;
 import io.metastore.server.compaction.AutoCompactor;
 import io.metastore.server.compaction.Defragmenter;
+import io.metastore.server.compaction.QuotaCompactor;
+import io.metastore.server.compaction.ReplicaSpace;
 import io.metastore.server.compaction.SpaceReclaimer;
+import io.metastore.server.config.AutoCompaction;
 import io.metastore.server.config.CorruptionChecks;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.corruption.CorruptionMonitor;
@@ -21,6 +24,7 @@ import io.metastore.server.lease.LargeLeases;
 import io.metastore.server.lease.LeaderLeases;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.lease.RaftLeader;
+import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.PeerMetrics;
 import io.metastore.server.peer.PeerNetwork;
@@ -103,7 +107,13 @@ record BackgroundServices(
     }
 
     /** Starts the periodic tasks that need a leader and a member that has published its attributes. */
-    void startUpkeep(ServerConfig config, MemberThreads threads, Replica replica, SpaceGuard disk, PeerHashes hashes) {
+    void startUpkeep(
+            ServerConfig config,
+            MemberThreads threads,
+            Replica replica,
+            SpaceGuard disk,
+            HeapSpaceGuard heap,
+            PeerHashes hashes) {
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         Proposer proposer = replica.proposer();
@@ -129,6 +139,12 @@ record BackgroundServices(
                         .thenApply(outcome -> true));
         if (!compactor.interval().isZero()) {
             threads.repeat(compactor.interval(), compactor::tick);
+        }
+        if (config.autoCompaction() instanceof AutoCompaction.NearQuota) {
+            QuotaCompactor nearQuota = new QuotaCompactor(
+                    new ReplicaSpace(replica, disk, heap), threads.pool("quota", 1, 1), System::nanoTime);
+            space.throttleWith(nearQuota::throttle);
+            threads.repeat(QuotaCompactor.INTERVAL, nearQuota::tick);
         }
         SpaceReclaimer reclaimer = new SpaceReclaimer(
                 new Defragmenter(state, raft, proposer::submitNothing),

@@ -184,7 +184,7 @@ final class MemberStarter {
         awaitReady(data, replica, peers.dataLossDetector(), callers);
         publish(cluster, replica, config.advertiseClientUrls());
         caughtUp.complete(null);
-        background.startUpkeep(config, threads, replica, disk, peers.hashes());
+        background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
         exportMetrics(instrumentation, replica);
         // Registered last, so it is the first step of a shutdown.

@@ -215,8 +215,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * Checks that an initial member has not run before. After data loss it could vote twice in one term, and the quorum
      * relies on entries that it no longer has. Also checks that it would not form a second cluster beside a listed peer.
      */
-    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer)
-            throws StartException {
+    private static void checkInitialPeers(Bootstrap found, List<URI> others, PeerDialer dialer) throws StartException {
         if (found.founders.size() == 1) {
             return;
         }

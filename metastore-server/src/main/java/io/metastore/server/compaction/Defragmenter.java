@@ -10,12 +10,16 @@ import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Frees the disk space of compacted history. It is held in three places: the state's files, the Raft snapshot, which
  * hard-links those files, and the Raft log. The methods block.
  */
 public final class Defragmenter implements SpaceReclaimer.Store {
+    private static final Logger LOG = LoggerFactory.getLogger(Defragmenter.class);
+    private static final Duration COMPACTION_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(10);
     private static final long POLL_MILLIS = 5;
@@ -37,6 +41,7 @@ public final class Defragmenter implements SpaceReclaimer.Store {
      */
     public void defragment() throws IOException, InterruptedException {
         raft.truncateLog(); // rewriting files needs free space
+        awaitCompaction();
         try {
             state.defragment();
         } catch (DiskSpaceException full) {
@@ -44,6 +49,20 @@ public final class Defragmenter implements SpaceReclaimer.Store {
             state.defragment();
         }
         freeRaftFiles();
+    }
+
+    /** Compacted history is erased in the background, and its space cannot be freed before that. */
+    void awaitCompaction() throws IOException, InterruptedException {
+        long revision = state.store().compactedRevision();
+        try {
+            if (revision > 0) {
+                state.store().compactor().erased(revision).get(COMPACTION_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            }
+        } catch (ExecutionException stopped) {
+            LOG.warn("the last compaction did not finish revision={}", revision);
+        } catch (TimeoutException e) {
+            throw new IOException("the compaction to revision " + revision + " is still running", e);
+        }
     }
 
     private void freeRaftFiles() throws IOException, InterruptedException {

@@ -1,6 +1,4 @@
-/**
- * Automatic compaction, in periodic or revision mode.
- */
+/** Automatic compaction, defragmentation and the reclaiming of disk space. */
 @NullMarked
 package io.metastore.server.compaction;
 

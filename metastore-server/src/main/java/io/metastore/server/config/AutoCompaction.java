@@ -15,6 +15,9 @@ public sealed interface AutoCompaction {
     /** Keeps the latest {@code retention} revisions. */
     record Revisions(long retention) implements AutoCompaction {}
 
+    /** Compacts the oldest history when the member is nearly full. etcd has no such mode. */
+    record NearQuota() implements AutoCompaction {}
+
     static AutoCompaction parse(String mode, String retention, List<String> problems) {
         if (retention.isEmpty()) {
             return parse(mode, "0", problems);
@@ -37,6 +40,13 @@ public sealed interface AutoCompaction {
                 }
                 long revisions = Long.parseLong(retention);
                 return revisions == 0 ? new Off() : new Revisions(revisions);
+            }
+            case "quota" -> {
+                if (!retention.equals("0")) {
+                    problems.add(
+                            "--auto-compaction-mode=quota takes no --auto-compaction-retention, found " + retention);
+                }
+                return new NearQuota();
             }
             default -> {
                 problems.add("unknown auto-compaction-mode \"%s\"".formatted(mode));

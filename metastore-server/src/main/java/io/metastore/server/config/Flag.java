@@ -255,7 +255,12 @@ public enum Flag {
             "auto-compaction-retention",
             "0",
             "History to keep: hours or a duration (periodic mode), or a revision count; 0 disables auto-compaction."),
-    AUTO_COMPACTION_MODE(CLUSTERING, TEXT, "auto-compaction-mode", "periodic", "'periodic' or 'revision'."),
+    AUTO_COMPACTION_MODE(
+            CLUSTERING,
+            TEXT,
+            "auto-compaction-mode",
+            "periodic",
+            "'periodic', 'revision', or 'quota' to compact and free space only when the member is nearly full."),
     V2_DEPRECATION(
             CLUSTERING,
             TEXT,

@@ -32,6 +32,15 @@ public final class SpaceAlarm {
     /** Set from when it is logged until the alarm is committed: without a leader it is tried for each refused request. */
     private final AtomicBoolean told = new AtomicBoolean();
 
+    private volatile @Nullable Throttle throttle;
+
+    /** Delays writes while space is being freed. */
+    public interface Throttle {
+        /** Returns a future that a write of this size must wait for, or null. The future never fails. */
+        @Nullable
+        CompletableFuture<Void> delay(long writeBytes);
+    }
+
     /**
      * @param storageFull whether a disk, or the in-memory engine, has too little space for writes that grow the
      * data
@@ -47,6 +56,20 @@ public final class SpaceAlarm {
         this.storageFull = storageFull;
         this.memberId = memberId;
         this.quota = quota;
+    }
+
+    public void throttleWith(Throttle throttle) {
+        this.throttle = throttle;
+    }
+
+    /** Returns a future to wait for before {@link #fits}, or null if no space is being freed for this command. */
+    public @Nullable CompletableFuture<Void> delay(Command command) {
+        Throttle active = throttle;
+        if (active == null) {
+            return null;
+        }
+        long cost = command.spaceCost();
+        return cost == 0 ? null : active.delay(cost);
     }
 
     /**

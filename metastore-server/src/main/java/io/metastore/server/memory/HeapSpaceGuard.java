@@ -29,4 +29,9 @@ public final class HeapSpaceGuard {
         }
         return full;
     }
+
+    /** The fraction of the engine's heap that is used after a write of this size; 0 for an engine on disk. */
+    public double level(long writeBytes) {
+        return engine instanceof MemoryEngine memory ? (double) (memory.heapBytes() + writeBytes) / maxBytes : 0;
+    }
 }

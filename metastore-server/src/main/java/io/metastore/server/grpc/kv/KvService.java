@@ -207,6 +207,15 @@ public final class KvService {
             traffic.put(request, callerOf(answer));
         }
         Command command = new Command.Put(request);
+        CompletableFuture<Void> delay = space.delay(command);
+        if (delay == null) {
+            admitPut(request, command, answer);
+        } else {
+            runAfter(delay, answer, () -> admitPut(request, command, answer));
+        }
+    }
+
+    private void admitPut(PutRequest request, Command command, Answer answer) {
         if (!space.fits(command)) {
             refuseForSpace(answer);
             return;
@@ -222,6 +231,16 @@ public final class KvService {
         space.raise().whenComplete((committed, failure) -> answer.fail(EtcdError.NO_SPACE.exception()));
     }
 
+    private static void runAfter(CompletableFuture<Void> delay, Answer answer, Runnable write) {
+        delay.thenRun(() -> {
+            try {
+                write.run();
+            } catch (RuntimeException failure) {
+                answer.fail(failure);
+            }
+        });
+    }
+
     private void deleteRange(DeleteRangeRequest request, Answer answer) {
         if (traffic != null && traffic.isDue()) {
             traffic.deleteRange(request, callerOf(answer));
@@ -235,6 +254,15 @@ public final class KvService {
             traffic.txn(request, callerOf(answer));
         }
         Command command = new Command.Txn(request);
+        CompletableFuture<Void> delay = space.delay(command);
+        if (delay == null) {
+            admitTxn(request, command, answer);
+        } else {
+            runAfter(delay, answer, () -> admitTxn(request, command, answer));
+        }
+    }
+
+    private void admitTxn(TxnRequest request, Command command, Answer answer) {
         if (!space.fits(command)) {
             refuseForSpace(answer);
             return;

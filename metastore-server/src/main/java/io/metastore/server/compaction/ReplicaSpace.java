@@ -1,0 +1,113 @@
+package io.metastore.server.compaction;
+
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.AlarmMember;
+import io.metastore.api.rpc.AlarmRequest;
+import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.CompactionRequest;
+import io.metastore.server.data.SpaceGuard;
+import io.metastore.server.memory.HeapSpaceGuard;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.Outcome;
+import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+
+/** A member's space as {@link QuotaCompactor} sees it. The capacity is the quota or the engine's heap, whichever is fuller. */
+public final class ReplicaSpace implements QuotaCompactor.Store {
+    private final Replica replica;
+    private final StateMachine state;
+    private final SpaceGuard disk;
+    private final HeapSpaceGuard heap;
+    private final Defragmenter defragmenter;
+
+    public ReplicaSpace(Replica replica, SpaceGuard disk, HeapSpaceGuard heap) {
+        this.replica = replica;
+        this.state = replica.state();
+        this.disk = disk;
+        this.heap = heap;
+        this.defragmenter = new Defragmenter(state, replica.raft(), replica.proposer()::submitNothing);
+    }
+
+    @Override
+    public double level(long writeBytes) {
+        long quota = replica.quota().bytes();
+        return Math.max(heap.level(writeBytes), quota < 0 ? 0 : (double) (state.dbSize() + writeBytes) / quota);
+    }
+
+    @Override
+    public boolean isDiskFull() {
+        return disk.isFull();
+    }
+
+    @Override
+    public boolean hasAlarm() {
+        return state.alarms().anyActive() && !alarmedMembers().isEmpty();
+    }
+
+    /** Includes removed members, which cannot disarm their own alarms. */
+    private List<Long> alarmedMembers() {
+        return state.alarms().active(AlarmType.NOSPACE).stream()
+                .map(AlarmMember::getMemberID)
+                .filter(id -> id == replica.memberId() || state.members().wasRemoved(id))
+                .toList();
+    }
+
+    @Override
+    public boolean isFragmented() {
+        return state.dbSize() > state.dbSizeInUse();
+    }
+
+    @Override
+    public long revision() {
+        return state.store().currentRevision();
+    }
+
+    @Override
+    public long compactedRevision() {
+        return Math.max(0, state.store().compactedRevision());
+    }
+
+    @Override
+    public void compact(long revision) throws IOException, InterruptedException {
+        commit(new Command.Compact(
+                CompactionRequest.newBuilder().setRevision(revision).build()));
+    }
+
+    /** Rewrites no files; {@link SpaceReclaimer} does that when it pays. */
+    @Override
+    public void freeQuota() throws IOException, InterruptedException {
+        defragmenter.awaitCompaction();
+        state.store().defragment();
+    }
+
+    @Override
+    public void freeDisk() throws IOException, InterruptedException {
+        defragmenter.defragment();
+    }
+
+    @Override
+    public void disarm() throws IOException, InterruptedException {
+        for (long member : alarmedMembers()) {
+            commit(new Command.Alarm(AlarmRequest.newBuilder()
+                    .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                    .setMemberID(member)
+                    .setAlarm(AlarmType.NOSPACE)
+                    .build()));
+        }
+    }
+
+    private void commit(Command command) throws IOException, InterruptedException {
+        try {
+            // COMPACTED means that another member was faster.
+            if (replica.proposer().submit(command).get() instanceof Outcome.Rejected rejected
+                    && rejected.error() != EtcdError.COMPACTED) {
+                throw new IOException(rejected.error().text());
+            }
+        } catch (ExecutionException failed) {
+            throw new IOException(failed.getCause());
+        }
+    }
+}

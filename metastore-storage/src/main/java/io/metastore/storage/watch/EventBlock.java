@@ -161,4 +161,8 @@ final class EventBlock {
         assert holders > 0;
         return --holders == 0;
     }
+
+boolean isHeld() {
+return holders > 0;
+}
 }

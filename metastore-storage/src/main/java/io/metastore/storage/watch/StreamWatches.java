@@ -93,8 +93,12 @@ public final class StreamWatches {
         }
         if (!hub.takeWatch()) {
             return "too many watches on this member: the limit is " + config.maxWatches();
-        }
-        return null;
+}
+String noMemory = subscriber.admitWatch(range);
+if (noMemory != null) {
+hub.giveWatch();
+}
+return noMemory;
     }
 
     private void start(WatchCreateRequest request, KeyRange range, long current) {
@@ -265,6 +269,7 @@ public final class StreamWatches {
     private void end(Watcher watcher) {
         lane.leave(watcher);
         watcher.moveTo(Watcher.State.CLOSED);
+subscriber.releaseWatch(watcher.interest().range());
         hub.giveWatch();
     }
 
@@ -276,7 +281,10 @@ public final class StreamWatches {
     }
 
     boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
-        if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
+        if (outbox.wouldOverdraw(block) && !(subscriber.isReady() && subscriber.reserve(block.bytes()))) {
+return false; // read again after the next drain
+}
+if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
             return false;
         }
         watcher.told();
@@ -289,7 +297,7 @@ public final class StreamWatches {
     }
 
     void waitForRoom(Watcher watcher) {
-        assert !outbox.isEmpty() : "nothing would wake it";
+        
         watcher.moveTo(Watcher.State.WAITING);
         waiting.add(watcher);
         touch();
@@ -339,6 +347,9 @@ public final class StreamWatches {
     public void drain() {
         if (!closed) {
             writeWhileReady();
+if (outbox.isEmpty() && !waiting.isEmpty() && subscriber.isReady()) {
+letWaitingGoOn();
+}
             lane.flush();
         }
     }
@@ -350,7 +361,7 @@ public final class StreamWatches {
         boolean written = false;
         long events = 0;
         try {
-            while (subscriber.isReady()) {
+            while (subscriber.isReady() && subscriber.reserve(outbox.nextEventBytes())) {
                 WatchReply reply = outbox.poll();
                 if (reply == null) {
                     break;
@@ -374,7 +385,7 @@ public final class StreamWatches {
     }
 
     /**
-     * Call only after a write. Otherwise a watcher whose next revision does not fit would reread it
+     * Call only after a write or a drain. Otherwise a watcher whose next revision does not fit would reread it
      * repeatedly.
      */
     private void letWaitingGoOn() {

@@ -1,5 +1,7 @@
 package io.metastore.storage.watch;
 
+import org.jspecify.annotations.Nullable;
+import io.metastore.storage.mvcc.KeyRange;
 import java.util.concurrent.Executor;
 
 /**
@@ -30,4 +32,20 @@ public interface WatchSubscriber {
      * Sends any buffered responses.
      */
     void flush();
+
+/**
+ * Reserves memory for the next response. Called only while {@link #isReady()}, possibly several times for one
+ * response. After returning false, call {@link StreamWatches#drain()} once the memory is available.
+ */
+default boolean reserve(long eventBytes) {
+return true;
+}
+
+/** Reserves memory for a new watch. Returns the reason for rejecting it, or null. */
+default @Nullable String admitWatch(KeyRange range) {
+return null;
+}
+
+/** Called once for each admitted watch when it is removed. */
+default void releaseWatch(KeyRange range) {}
 }

@@ -11,21 +11,27 @@ import org.jspecify.annotations.Nullable;
  * appended it. Thread-safe.
  */
 public final class OwnProposals {
-    /** Matches Raft's in-flight limit. A lagging follower holds its proposals longer than the leader does. */
-    private static final long MAX_BYTES = 64L << 20;
+    private static final long DEFAULT_MAX_BYTES = 64L << 20;
 
     private final long memberId;
+    private final long maxBytes;
     private final Map<Long, CommandProposal> waiting = new ConcurrentHashMap<>();
     private final AtomicLong bytes = new AtomicLong();
 
     public OwnProposals(long memberId) {
+        this(memberId, DEFAULT_MAX_BYTES);
+    }
+
+    /** @param maxBytes bounds the proposals of a lagging follower, and those whose clients have given up */
+    public OwnProposals(long memberId, long maxBytes) {
         this.memberId = memberId;
+        this.maxBytes = maxBytes;
     }
 
     /** Whether there is capacity for another proposal; a single one always fits. */
     boolean hasRoomFor(CommandProposal proposal) {
         long held = bytes.get();
-        return held == 0 || held + sizeOf(proposal) <= MAX_BYTES;
+        return held == 0 || held + sizeOf(proposal) <= maxBytes;
     }
 
     void add(CommandProposal proposal) {

@@ -290,7 +290,7 @@ public final class Proposer implements AutoCloseable {
     private void notProposed(CommandProposal proposal, PeerException why) {
         switch (why.kind()) {
             case NOT_SENT, NOT_LEADER -> parked.add(proposal);
-            case BUSY -> refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
+            case BUSY -> retryWhenBusy(proposal);
             case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(why.etcdError(), EtcdError.TIMEOUT));
             case UNKNOWN -> LOG.debug("the outcome of a forwarded proposal is unknown", why);
         }
@@ -304,7 +304,7 @@ public final class Proposer implements AutoCloseable {
                     own.add(proposal);
                     parked.add(proposal);
                 }
-                case BUSY -> refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
+                case BUSY -> retryWhenBusy(proposal);
                 case TIMEOUT -> refuse(proposal, EtcdError.TIMEOUT);
                 case STOPPED -> refuse(proposal, EtcdError.STOPPED);
             }
@@ -312,6 +312,18 @@ public final class Proposer implements AutoCloseable {
             proposal.failOnOrigin(why);
         }
         // Otherwise the next leader may still commit it. It is answered when this member applies it, or times out.
+    }
+
+    /** The leader's limit covers all members' proposals, so one that this member admitted may have to wait there. */
+    private void retryWhenBusy(CommandProposal proposal) {
+        // Stops early, because unlike a timeout a refusal tells the client that its write had no effect.
+        boolean hasTime = System.nanoTime() - proposal.startNanos() < timeoutNanos * 3 / 4;
+        if (hasTime && (own.contains(proposal) || own.hasRoomFor(proposal))) {
+            own.add(proposal);
+            parked.add(proposal);
+        } else {
+            refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
+        }
     }
 
     private void refuse(CommandProposal proposal, EtcdError error) {

@@ -162,7 +162,7 @@ final class EventBlock {
         return --holders == 0;
     }
 
-boolean isHeld() {
-return holders > 0;
-}
+    boolean isHeld() {
+        return holders > 0;
+    }
 }

@@ -18,9 +18,9 @@ final class Outbox {
     private static final int MAX_ANSWERS = 1_000;
 
     /** An empty outbox takes a smaller block even if the hub is full. */
-private static final int SMALL_BLOCK_BYTES = 16 << 10;
+    private static final int SMALL_BLOCK_BYTES = 16 << 10;
 
-private final int maxBytes;
+    private final int maxBytes;
     private final int maxWatcherBytes;
     private final HeldBytes held;
     private final ArrayDeque<WatchReply> replies = new ArrayDeque<>();
@@ -97,18 +97,18 @@ private final int maxBytes;
     }
 
     /** The size of the events in the next response. */
-int nextEventBytes() {
-WatchReply next = replies.peekFirst();
-EventBlock block = next == null ? null : next.block();
-return block == null ? 0 : block.bytes();
-}
+    int nextEventBytes() {
+        WatchReply next = replies.peekFirst();
+        EventBlock block = next == null ? null : next.block();
+        return block == null ? 0 : block.bytes();
+    }
 
-/** Whether the block would be accepted only because the outbox is empty, and add to a hub that is full. */
-boolean wouldOverdraw(EventBlock block) {
-return block.bytes() >= SMALL_BLOCK_BYTES && replies.isEmpty() && !block.isHeld() && !held.hasRoom();
-}
+    /** Whether the block would be accepted only because the outbox is empty, and add to a hub that is full. */
+    boolean wouldOverdraw(EventBlock block) {
+        return block.bytes() >= SMALL_BLOCK_BYTES && replies.isEmpty() && !block.isHeld() && !held.hasRoom();
+    }
 
-boolean isEmpty() {
+    boolean isEmpty() {
         return replies.isEmpty();
     }
 

@@ -93,12 +93,12 @@ public final class StreamWatches {
         }
         if (!hub.takeWatch()) {
             return "too many watches on this member: the limit is " + config.maxWatches();
-}
-String noMemory = subscriber.admitWatch(range);
-if (noMemory != null) {
-hub.giveWatch();
-}
-return noMemory;
+        }
+        String noMemory = subscriber.admitWatch(range);
+        if (noMemory != null) {
+            hub.giveWatch();
+        }
+        return noMemory;
     }
 
     private void start(WatchCreateRequest request, KeyRange range, long current) {
@@ -269,7 +269,7 @@ return noMemory;
     private void end(Watcher watcher) {
         lane.leave(watcher);
         watcher.moveTo(Watcher.State.CLOSED);
-subscriber.releaseWatch(watcher.interest().range());
+        subscriber.releaseWatch(watcher.interest().range());
         hub.giveWatch();
     }
 
@@ -282,9 +282,9 @@ subscriber.releaseWatch(watcher.interest().range());
 
     boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
         if (outbox.wouldOverdraw(block) && !(subscriber.isReady() && subscriber.reserve(block.bytes()))) {
-return false; // read again after the next drain
-}
-if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
+            return false; // read again after the next drain
+        }
+        if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
             return false;
         }
         watcher.told();
@@ -297,7 +297,7 @@ if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, bl
     }
 
     void waitForRoom(Watcher watcher) {
-        
+
         watcher.moveTo(Watcher.State.WAITING);
         waiting.add(watcher);
         touch();
@@ -347,9 +347,9 @@ if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, bl
     public void drain() {
         if (!closed) {
             writeWhileReady();
-if (outbox.isEmpty() && !waiting.isEmpty() && subscriber.isReady()) {
-letWaitingGoOn();
-}
+            if (outbox.isEmpty() && !waiting.isEmpty() && subscriber.isReady()) {
+                letWaitingGoOn();
+            }
             lane.flush();
         }
     }

@@ -1,8 +1,8 @@
 package io.metastore.storage.watch;
 
-import org.jspecify.annotations.Nullable;
 import io.metastore.storage.mvcc.KeyRange;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The transport side of a watch stream. All methods except {@link #lane()} are called on its lane
@@ -33,19 +33,19 @@ public interface WatchSubscriber {
      */
     void flush();
 
-/**
- * Reserves memory for the next response. Called only while {@link #isReady()}, possibly several times for one
- * response. After returning false, call {@link StreamWatches#drain()} once the memory is available.
- */
-default boolean reserve(long eventBytes) {
-return true;
-}
+    /**
+     * Reserves memory for the next response. Called only while {@link #isReady()}, possibly several times for one
+     * response. After returning false, call {@link StreamWatches#drain()} once the memory is available.
+     */
+    default boolean reserve(long eventBytes) {
+        return true;
+    }
 
-/** Reserves memory for a new watch. Returns the reason for rejecting it, or null. */
-default @Nullable String admitWatch(KeyRange range) {
-return null;
-}
+    /** Reserves memory for a new watch. Returns the reason for rejecting it, or null. */
+    default @Nullable String admitWatch(KeyRange range) {
+        return null;
+    }
 
-/** Called once for each admitted watch when it is removed. */
-default void releaseWatch(KeyRange range) {}
+    /** Called once for each admitted watch when it is removed. */
+    default void releaseWatch(KeyRange range) {}
 }

@@ -16,8 +16,9 @@ public final class JraftGlobals {
             // A snapshot chunk's buffer grows by this step. With jraft's 1 KiB, reading 1 MiB copies 500 MiB.
             "jraft.byte_buf.size",
             String.valueOf(256 << 10),
-// Each thread would keep up to 256 AppendEntries buffers of up to 4 MiB.
-"jraft.max_collector_size_per_thread", "0",
+            // Each thread would keep up to 256 AppendEntries buffers of up to 4 MiB.
+            "jraft.max_collector_size_per_thread",
+            "0",
             // The shared threads exit after a minute without work.
             "jraft.closure.threadpool.size.min",
             "0",

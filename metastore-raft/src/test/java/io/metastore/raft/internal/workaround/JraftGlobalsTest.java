@@ -22,7 +22,8 @@ class JraftGlobalsTest {
         try (var loader = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             Class.forName(JraftGlobals.class.getName(), true, loader);
             Class<?> collector = loader.loadClass(ByteBufferCollector.class.getName());
-            Object buffer = collector.getMethod("allocateByRecyclers", int.class).invoke(null, 1 << 20);
+            Object buffer =
+                    collector.getMethod("allocateByRecyclers", int.class).invoke(null, 1 << 20);
 
             assertThat(collector.getMethod("recycle").invoke(buffer)).isEqualTo(false);
         }

@@ -25,6 +25,10 @@ final class BackgroundTraining {
     private BackgroundTraining() {}
 
     static void schedule() {
+        if (Boolean.getBoolean("metastore.stale.cache")) {
+            LOG.warn("the package's start-up cache does not match its jars or collector, so starts are slow;"
+                    + " unpack the package again, keeping modification times, or run 'metastore train'");
+        }
         String launcher = System.getProperty("metastore.launcher");
         String cache = System.getProperty("metastore.missing.cache");
         if (launcher == null || cache == null) {

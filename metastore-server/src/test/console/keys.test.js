@@ -145,7 +145,7 @@ test("binary keys are escaped and binary values are edited as hex", async (t) =>
   await assertStored(key, [0xc3, 0x28, 0xfe]);
 });
 
-test("a page of another origin cannot write through the console", async (t) => {
+test("a page of another origin cannot write through the console or the gateway", async (t) => {
   const page = await open(t, member);
   await page.goto(`${member.url.replace("127.0.0.1", "localhost")}/version`);
   const body = JSON.stringify({ success: [{ request_put: { key: base64("cross-site") } }] });
@@ -160,6 +160,6 @@ test("a page of another origin cannot write through the console", async (t) => {
     );
   await send("/console/v3/kv/txn", { mode: "no-cors" });
   assert.equal(await send("/console/v3/kv/txn", { headers: { "X-MetaStore-Console": "1" } }), "blocked");
+  await send("/v3/kv/txn", { mode: "no-cors" });
   assert.equal(await member.get("cross-site"), undefined);
-  assert.equal(await send("/v3/kv/txn"), "cors");
 });

@@ -1,11 +1,12 @@
 package io.metastore.server.config;
 
+import java.util.List;
 import java.util.Set;
 
 /**
  * Access control for HTTP requests on client ports.
  *
- * @param corsOrigins allowed CORS origins; empty or an asterisk allows all
+ * @param corsOrigins allowed CORS origins; an asterisk allows all, as does an empty set without the console
  * @param hostWhitelist allowed Host headers without TLS; empty or an asterisk allows all
  * @param gateway whether the JSON gateway is enabled
  * @param console whether the web console is enabled
@@ -19,5 +20,18 @@ public record HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boo
     /** Leaves the console disabled. */
     public HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway) {
         this(corsOrigins, hostWhitelist, gateway, false);
+    }
+
+    static HttpAccess from(TypedOptions typed) {
+        Options options = typed.options();
+        boolean console = typed.bool(Flag.ENABLE_CONSOLE);
+        // The console puts client certificates into browsers, where any page could use them under the default of "*".
+        String origins = console && !options.isSet(Flag.CORS) ? "" : options.get(Flag.CORS);
+        return new HttpAccess(
+                names(origins), names(options.get(Flag.HOST_WHITELIST)), typed.bool(Flag.ENABLE_GRPC_GATEWAY), console);
+    }
+
+    private static Set<String> names(String list) {
+        return list.isEmpty() ? Set.of() : Set.copyOf(List.of(list.split(",")));
     }
 }

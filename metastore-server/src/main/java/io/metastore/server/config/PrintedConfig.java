@@ -86,6 +86,7 @@ public final class PrintedConfig {
             case SNAPSHOT_COUNT -> String.valueOf(config.snapshotEntries());
             case QUOTA_BACKEND_BYTES -> String.valueOf(config.quotaBytes());
             case GRPC_KEEPALIVE_INTERVAL -> config.keepAlive().interval().toNanos() + "ns";
+            case CORS -> String.join(",", config.http().corsOrigins());
             default -> flag.defaultValue();
         };
     }

@@ -5,7 +5,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -270,11 +269,7 @@ public record ServerConfig(
                         options.get(Flag.AUTH_TOKEN),
                         Duration.ofSeconds(typed.orDefault(Flag.AUTH_TOKEN_TTL, Integer.MAX_VALUE)),
                         bcryptCost(options)),
-                new HttpAccess(
-                        names(options.get(Flag.CORS)),
-                        names(options.get(Flag.HOST_WHITELIST)),
-                        typed.bool(Flag.ENABLE_GRPC_GATEWAY),
-                        typed.bool(Flag.ENABLE_CONSOLE)),
+                HttpAccess.from(typed),
                 FrontDoor.from(typed, listenClient, directory, certYears),
                 PeerDoor.from(typed, listenPeer, directory, certYears),
                 Monitoring.from(options),
@@ -333,10 +328,6 @@ public record ServerConfig(
     }
 
     /** Splits a comma-separated list, which may be empty (etcd: flags.UniqueStringsMapFromFlag). */
-    private static Set<String> names(String list) {
-        return list.isEmpty() ? Set.of() : new LinkedHashSet<>(List.of(list.split(",")));
-    }
-
     private static boolean leaseCheckpoints(Options options, List<String> problems) {
         String text = options.get(Flag.FEATURE_GATES);
         Optional<String> problem = FeatureGates.problemWith(text);

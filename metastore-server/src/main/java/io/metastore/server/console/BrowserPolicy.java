@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 /** Isolates the console from other web sites. */
 final class BrowserPolicy {
     /** Another origin can send this header only after a CORS preflight, which the console never grants. */
-    private static final String REQUIRED_HEADER = "X-MetaStore-Console";
+    static final String REQUIRED_HEADER = "X-MetaStore-Console";
 
     private static final String CONTENT_SECURITY_POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; "
             + "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
@@ -14,18 +14,10 @@ final class BrowserPolicy {
 
     private BrowserPolicy() {}
 
+    /** Origin is not compared with Host, which proxies rewrite. Sec-Fetch-Site is sent only over HTTPS and to loopback. */
     static boolean isSameOrigin(HttpHeaders request) {
-        if (!request.contains(REQUIRED_HEADER)) {
-            return false;
-        }
-        // This header survives a proxy that rewrites Host, but browsers send it only over HTTPS and to loopback.
-        String site = request.get("Sec-Fetch-Site");
-        if (site != null) {
-            return site.equals("same-origin");
-        }
-        String origin = request.get(HttpHeaderNames.ORIGIN);
-        String host = request.get(HttpHeaderNames.HOST, "");
-        return origin == null || origin.equals("http://" + host) || origin.equals("https://" + host);
+        return request.contains(REQUIRED_HEADER)
+                && request.get("Sec-Fetch-Site", "same-origin").equals("same-origin");
     }
 
     static void addTo(HttpHeaders response) {

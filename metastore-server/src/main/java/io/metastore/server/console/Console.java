@@ -60,6 +60,9 @@ public final class Console implements Site {
 
     @Override
     public void addHandlers(ChannelPipeline pipeline) {
-        pipeline.addLast(new ConsoleHandler(assets, queries), gateway.newHandler(ROOT, GATEWAY_ROUTES, "console"));
+        pipeline.addLast(
+                new ConsoleHandler(assets, queries),
+                new StreamHeartbeat(),
+                gateway.newHandler(ROOT, GATEWAY_ROUTES, "console"));
     }
 }

@@ -92,7 +92,8 @@ final class ConsoleHandler extends ChannelDuplexHandler {
         }
         if (!BrowserPolicy.isSameOrigin(request.headers())) {
             throw Status.PERMISSION_DENIED
-                    .withDescription("the console accepts requests only from its own pages")
+                    .withDescription("the console accepts requests only from its own pages; a proxy must forward the "
+                            + BrowserPolicy.REQUIRED_HEADER + " header")
                     .asRuntimeException();
         }
         if (!request.method().equals(HttpMethod.POST) || !path.startsWith(API)) {

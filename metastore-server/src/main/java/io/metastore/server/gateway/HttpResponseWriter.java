@@ -88,6 +88,7 @@ final class HttpResponseWriter implements ResponseSink {
         }
         begun = true;
         HttpResponse response = new DefaultHttpResponse(version, status(httpStatus));
+        response.headers().set("X-Accel-Buffering", "no"); // nginx would hold back events until its buffer is full
         if (content) {
             contentType(response, fromService);
         }

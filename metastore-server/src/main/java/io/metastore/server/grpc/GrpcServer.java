@@ -205,11 +205,12 @@ public final class GrpcServer implements AutoCloseable {
             Sockets sockets) {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
                         socket.address(),
-                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer, sockets.calls)))
+                        InternalNettyServerCredentials.create(new GrpcNegotiation(
+                                offer, sockets.calls, settings.keepAlive().minTime())))
                 .bossEventLoopGroup(sockets.acceptLoop)
                 .workerEventLoopGroup(sockets.loops)
                 .channelFactory(sockets.channels(socket))
-                // ProtocolDetector has its own timeouts, and an HTTP connection never completes
+                // ProtocolDetector has its own timeouts, and an HTTP/1 connection never completes
                 // gRPC's handshake.
                 .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
                 .directExecutor()
@@ -342,6 +343,7 @@ public final class GrpcServer implements AutoCloseable {
                 }
             }
         } catch (InterruptedException interrupted) {
+            connections.cut();
             servers.forEach(Server::shutdownNow);
             Thread.currentThread().interrupt();
         }

@@ -8,18 +8,17 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.ServerChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.util.Set;
@@ -46,18 +45,17 @@ final class AccessController extends ChannelDuplexHandler {
 
             """;
 
-    private final Set<String> origins;
+    private final OriginPolicy origins;
     private final Set<String> hosts;
     private final @Nullable Site site;
     private @Nullable String origin;
     private boolean swallowing;
 
     /**
-     * @param origins that may call from a browser; empty or with an asterisk: all
-     * @param hosts by which the server may be addressed; likewise
+     * @param hosts the allowed Host headers; empty or an asterisk allows all
      * @param site gets no CORS headers
      */
-    AccessController(Set<String> origins, Set<String> hosts, @Nullable Site site) {
+    AccessController(OriginPolicy origins, Set<String> hosts, @Nullable Site site) {
         this.origins = origins;
         this.hosts = hosts;
         this.site = site;
@@ -86,7 +84,9 @@ final class AccessController extends ChannelDuplexHandler {
             return null;
         }
         String host = request.headers().get(HttpHeaderNames.HOST);
-        if (host == null && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+        if (host == null
+                && !isHttp2Stream(context.channel())
+                && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
             FullHttpResponse refusal =
                     text(HttpResponseStatus.BAD_REQUEST, "400 Bad Request: missing required Host header");
             HttpUtil.setKeepAlive(refusal, false);
@@ -108,9 +108,12 @@ final class AccessController extends ChannelDuplexHandler {
             return refusal;
         }
         boolean cors = site == null || !site.serves(request.uri());
-        origin = cors ? allowedOrigin(request.headers()) : null;
+        origin = cors ? origins.corsOrigin(request.headers()) : null;
         if (cors && request.method().equals(HttpMethod.OPTIONS)) {
             return new DefaultFullHttpResponse(request.protocolVersion(), HttpResponseStatus.OK, Unpooled.EMPTY_BUFFER);
+        }
+        if (cors && !origins.permits(request.headers(), isSecured(context.channel()))) {
+            return text(HttpResponseStatus.FORBIDDEN, "403 Forbidden: the request's Origin is not listed in --cors\n");
         }
         String clean = CleanPath.of(path);
         return clean.equals(path)
@@ -120,8 +123,12 @@ final class AccessController extends ChannelDuplexHandler {
 
     /** A stream of HTTP/2 has a pipeline of its own; TLS is in that of its connection. */
     private static boolean isSecured(Channel channel) {
-        Channel connection = channel instanceof Http2StreamChannel ? channel.parent() : channel;
+        Channel connection = isHttp2Stream(channel) ? channel.parent() : channel;
         return connection.pipeline().get(SslHandler.class) != null;
+    }
+
+    private static boolean isHttp2Stream(Channel channel) {
+        return channel.parent() != null && !(channel.parent() instanceof ServerChannel);
     }
 
     private static String pathOf(String uri) {
@@ -158,14 +165,6 @@ final class AccessController extends ChannelDuplexHandler {
             response.headers().remove(HttpHeaderNames.CONTENT_TYPE);
         }
         return response;
-    }
-
-    private @Nullable String allowedOrigin(HttpHeaders headers) {
-        if (allows(origins, ANY)) {
-            return ANY;
-        }
-        String from = headers.get(HttpHeaderNames.ORIGIN, "");
-        return allows(origins, from) ? from : null;
     }
 
     private static boolean allows(Set<String> list, String name) {

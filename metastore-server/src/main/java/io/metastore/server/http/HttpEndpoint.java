@@ -88,7 +88,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     private void serve(Channel channel) {
         channel.pipeline().addLast(new HttpDeadlines());
         if (access != null && gateway != null) {
-            channel.pipeline().addLast(new AccessController(access.corsOrigins(), access.hostWhitelist(), site));
+            channel.pipeline().addLast(new AccessController(new OriginPolicy(access), access.hostWhitelist(), site));
             if (site != null) {
                 site.addHandlers(channel.pipeline());
             }
@@ -115,8 +115,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
                 .addLast(new Http2MultiplexHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel stream) {
-                        stream.pipeline().addLast(new Http2StreamFrameToHttpObjectCodec(true));
-                        serve(stream);
+                        http2Stream(stream);
                     }
                 }))
                 .addLast(new ChannelInboundHandlerAdapter() {
@@ -131,7 +130,13 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
                 });
     }
 
-    /** Lets go of a request's body, of which nothing here has any use, as it comes in: it may be long, and slow. */
+    @Override
+    public void http2Stream(Channel stream) {
+        stream.pipeline().addLast(new Http2StreamFrameToHttpObjectCodec(true));
+        serve(stream);
+    }
+
+    /** Discards a request body as it arrives. The remaining endpoints read none, and it may be large. */
     private static final class BodyDropper extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {

@@ -9,11 +9,12 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AsciiString;
+import java.time.Duration;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands connections detected as gRPC to grpc-java. It uses the internal interface of gRPC's own
+ * Hands HTTP/2 connections to grpc-java. It uses the internal interface of gRPC's own
  * transport security modules. That interface is unstable, but it is the only way to share a port
  * without faking a connection.
  */
@@ -23,21 +24,24 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
 
     private final ProtocolDetector.Offer offer;
     private final @Nullable AddressBudget calls;
+    private final Duration minPingInterval;
 
     /**
      * For connections whose calls are limited elsewhere.
      */
     public GrpcNegotiation(ProtocolDetector.Offer offer) {
-        this(offer, null);
+        this(offer, null, Duration.ZERO);
     }
 
     /**
      * @param calls the memory budget for open calls on all connections; a connection that exceeds
      * it is closed
+     * @param minPingInterval the interval that the gRPC server enforces, from which TLS connections are exempt
      */
-    public GrpcNegotiation(ProtocolDetector.Offer offer, @Nullable AddressBudget calls) {
+    public GrpcNegotiation(ProtocolDetector.Offer offer, @Nullable AddressBudget calls, Duration minPingInterval) {
         this.offer = offer;
         this.calls = calls;
+        this.minPingInterval = minPingInterval;
     }
 
     @Override
@@ -59,6 +63,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
                 .set(ConnectionBuffers.OF_CONNECTION, ConnectionBuffers.install(channel));
         if (session != null) {
             attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session);
+            handler.decoder().frameListener(new PingAllowance(handler.decoder().frameListener(), minPingInterval));
         }
         if (commonName != null) {
             attributes.set(COMMON_NAME, commonName);
@@ -68,7 +73,13 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
             channel.pipeline()
                     .addBefore(context.name(), null, StreamMemoryLimiter.of(channel, handler, calls, offer.rejected()));
         }
+        if (offer.http() != null) {
+            StreamRouter.install(handler, offer.http());
+        }
         channel.pipeline().replace(context.name(), null, handler);
+        handler.connection()
+                .addListener(new RetryableClose(
+                        channel.pipeline().context(handler), handler.encoder().frameWriter()));
         handler.handleProtocolNegotiationCompleted(attributes.build(), null);
     }
 

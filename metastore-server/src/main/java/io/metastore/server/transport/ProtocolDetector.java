@@ -17,14 +17,13 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes a connection by its first bytes. After an optional TLS handshake, HTTP/2 goes to gRPC.
- * HTTP/1.1, and non-gRPC HTTP/2 over TLS, go to the HTTP endpoints (etcd: server/embed/serve.go).
+ * Routes a connection by its first bytes. After an optional TLS handshake, HTTP/1.1 goes to the HTTP
+ * endpoints, and HTTP/2 to gRPC and its {@link StreamRouter} (etcd: server/embed/serve.go).
  * <p>A connection starts FRESH. With TLS it passes SECURING (handshake), CHECKING (name lookups)
  * and SECURED. At DECIDED this handler is removed. A protocol that the socket does not serve is
  * REFUSED: the connection is closed and further input ignored.
- * <p>FRESH, CHECKING and SECURED have a timeout, and SECURING has the handshake timeout. An HTTP/2
- * connection that times out without a request goes to gRPC, whose clients connect before their
- * first call. Confined to the connection's event loop.
+ * <p>FRESH, CHECKING and SECURED have a timeout, and SECURING has the handshake timeout.
+ * Confined to the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
@@ -33,7 +32,6 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private static final byte[] PREFACE_START = {'P', 'R', 'I', ' '};
 
     private static final long DECISION_TIMEOUT_SECONDS = 10;
-    private static final int MAX_UNDECIDED_BYTES = 64 << 10;
 
     private enum State {
         FRESH,
@@ -48,7 +46,6 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private final @Nullable Grpc grpc;
     private State state = State.FRESH;
     private ByteBuf received = Unpooled.EMPTY_BUFFER;
-    private @Nullable GrpcDetector firstHeaders;
     private @Nullable SSLSession session;
     private @Nullable String commonName;
     private @Nullable ScheduledFuture<?> deadline;
@@ -72,7 +69,11 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     public interface Http {
         void http1(Channel channel);
 
+        /** A whole connection, on a port without gRPC. */
         void http2(Channel channel);
+
+        /** One request, as a channel of HTTP/2 stream frames whose parent is the connection. */
+        void http2Stream(Channel stream);
     }
 
     /** Takes over a connection that speaks gRPC. */
@@ -97,16 +98,7 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     private void startDeadline(ChannelHandlerContext context) {
-        deadline = context.executor().schedule(() -> late(context), DECISION_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    }
-
-    private void late(ChannelHandlerContext context) {
-        if (state == State.REFUSED || grpc == null || firstHeaders == null) {
-            context.close();
-            return;
-        }
-        handOverToGrpc(context, grpc);
-        context.fireChannelReadComplete(); // makes gRPC flush, as after a read
+        deadline = context.executor().schedule(() -> context.close(), DECISION_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private void stopDeadline() {
@@ -230,32 +222,12 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     private void decideHttp2(ChannelHandlerContext context) {
-        if (grpc != null && (session == null || offer.http() == null)) {
+        if (grpc != null) {
             handOverToGrpc(context, grpc);
-            return;
-        }
-        if (offer.http() == null || session == null) {
+        } else if (offer.http() == null || session == null) {
             reject(context, "gRPC is not served here");
-            return;
-        }
-        if (grpc == null) {
+        } else {
             handOver(context, offer.http()::http2);
-            return;
-        }
-        if (firstHeaders == null) {
-            firstHeaders = new GrpcDetector();
-            // gRPC clients wait for SETTINGS before they send a request that identifies them.
-            context.writeAndFlush(GrpcDetector.emptySettings());
-        }
-        switch (firstHeaders.read(received)) {
-            case GRPC -> handOverToGrpc(context, grpc);
-            case OTHER -> handOver(context, offer.http()::http2);
-            case MALFORMED -> reject(context, "malformed HTTP/2");
-            case UNKNOWN -> {
-                if (received.readableBytes() > MAX_UNDECIDED_BYTES) {
-                    reject(context, "too many bytes before the first request");
-                }
-            }
         }
     }
 

@@ -87,13 +87,12 @@ class ConsoleTest {
 
     @Test
     void refusesCrossSiteRequestsWhileTheGatewayKeepsCors() throws Exception {
-        start();
+        start(Flag.CORS, "*");
         String other = "http://other.example";
         List<Map<String, String>> crossSite = List.of(
                 Map.of(),
                 Map.of("Origin", other),
-                Map.of(MARKER, "1", "Origin", other),
-                Map.of(MARKER, "1", "Origin", "null"),
+                Map.of("Origin", other, "Access-Control-Request-Headers", MARKER),
                 Map.of(MARKER, "1", "Sec-Fetch-Site", "same-site"));
         try (RawHttp http = connect()) {
             for (Map<String, String> headers : crossSite) {
@@ -116,6 +115,19 @@ class ConsoleTest {
                     .containsEntry("access-control-allow-origin", "*")
                     .doesNotContainKey("content-security-policy");
             assertThat(AuthFixture.get(member.channel(), "a")).isOne();
+        }
+    }
+
+    @Test
+    void worksBehindAProxyThatRewritesHostAndBuffers() throws Exception {
+        start();
+        Map<String, String> proxied = Map.of(MARKER, "1", "Origin", "http://console.example");
+        try (RawHttp http = connect()) {
+            assertThat(http.exchange("POST", "/console/v3/kv/txn", proxied, PUT_A.getBytes(UTF_8))
+                            .status())
+                    .isEqualTo(200);
+            http.send("POST", "/console/v3/watch", proxied, "{\"create_request\":{\"key\":\"YQ==\"}}".getBytes(UTF_8));
+            assertThat(http.readHead("POST").headers()).containsEntry("x-accel-buffering", "no");
         }
     }
 

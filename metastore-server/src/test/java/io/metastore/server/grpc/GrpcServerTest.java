@@ -35,6 +35,11 @@ class GrpcServerTest {
         }
 
         @Override
+        public void http2Stream(Channel stream) {
+            throw new AssertionError("no HTTP/2 request was sent");
+        }
+
+        @Override
         public void http2(Channel channel) {
             throw new AssertionError("without TLS HTTP/2 is gRPC");
         }

@@ -183,16 +183,6 @@ class ServedFlagsTest {
         }
     }
 
-    /** By default the first ping would come after 30 s, and the end 20 s later. */
-    @Test
-    void aQuietConnectionIsPingedAndClosedAsAsked() throws Exception {
-        Map<Flag, String> soon = Map.of(Flag.GRPC_KEEPALIVE_INTERVAL, "1s", Flag.GRPC_KEEPALIVE_TIMEOUT, "1s");
-        try (EmbeddedMember member = start(soon);
-                Socket silent = http2(member)) {
-            assertThat(frames(silent)).contains(PING);
-        }
-    }
-
     @Test
     void clientsMayPingAsOftenAsAsked() throws Exception {
         assertThat(answersToTenPings(Map.of())).contains(GO_AWAY);

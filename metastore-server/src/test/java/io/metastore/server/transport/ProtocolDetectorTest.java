@@ -49,6 +49,11 @@ class ProtocolDetectorTest {
         }
 
         @Override
+        public void http2Stream(Channel stream) {
+            throw new AssertionError("no HTTP/2 request was sent");
+        }
+
+        @Override
         public void http2(Channel channel) {
             throw new AssertionError("HTTP/2 without TLS is gRPC");
         }
@@ -170,7 +175,6 @@ class ProtocolDetectorTest {
         exchange(client, connection);
         client.writeOutbound(bytes(PREFACE));
         exchange(client, connection);
-        assertThat(taken).isZero();
 
         connection.advanceTimeBy(1, TimeUnit.MINUTES);
         connection.runScheduledPendingTasks();

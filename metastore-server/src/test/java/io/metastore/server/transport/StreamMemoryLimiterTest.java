@@ -51,7 +51,8 @@ class StreamMemoryLimiterTest {
     void start() throws IOException {
         ProtocolDetector.Offer offer = new ProtocolDetector.Offer(true, null, null, new RejectedConnections("client"));
         server = NettyServerBuilder.forAddress(
-                        loopback, InternalNettyServerCredentials.create(new GrpcNegotiation(offer, budget)))
+                        loopback,
+                        InternalNettyServerCredentials.create(new GrpcNegotiation(offer, budget, Duration.ZERO)))
                 .directExecutor()
                 .addService(ServerServiceDefinition.builder(WatchGrpc.SERVICE_NAME)
                         .addMethod(WatchGrpc.getWatchMethod(), (call, headers) -> {
@@ -77,7 +78,7 @@ class StreamMemoryLimiterTest {
 
         begin(flooding);
 
-        assertThat(first.end.get().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(first.end.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         awaitAllRoom();
     }
 
@@ -89,7 +90,7 @@ class StreamMemoryLimiterTest {
         Call oneTooMany =
                 begin(connect(), StreamMemoryLimiter.CALLS_TOGETHER + 1).get(0);
 
-        assertThat(oneTooMany.end.get().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(oneTooMany.end.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         assertThat(many).noneMatch(call -> call.end.isDone());
         assertThat(few).noneMatch(call -> call.end.isDone());
     }
@@ -113,9 +114,7 @@ class StreamMemoryLimiterTest {
 
         calls.forEach(call -> call.stream.sendMessage(request));
 
-        // UNAVAILABLE was seen once. Probably the connection, closed while its client still sent, was reset before
-        // the reason was read. Without the bound the call would not end at all.
-        assertThat(calls.get(0).end.get().getCode()).isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
+        assertThat(calls.get(0).end.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         awaitAllRoom();
     }
 

@@ -156,8 +156,9 @@ class GatewayIT {
         byte[] range = "{\"key\":\"YQ==\"}".getBytes(UTF_8);
         for (String origin : List.of("http://a:8080", "http://b:8080", "http://c:8080", "https://a:8080", "*")) {
             gateways.compare(new Request("OPTIONS", "/v3/kv/range", Map.of("Origin", origin), new byte[0]));
-            gateways.compare(new Request("POST", "/v3/kv/range", Map.of("Origin", origin), range));
         }
+        // Unlike etcd, MetaStore refuses a POST from an unlisted origin.
+        gateways.compare(new Request("POST", "/v3/kv/range", Map.of("Origin", "http://b:8080"), range));
     }
 
     @Test

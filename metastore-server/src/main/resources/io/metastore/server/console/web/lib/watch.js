@@ -35,6 +35,6 @@ async function* lines(response) {
     const parts = chunk.value.split("\n");
     parts[0] = partial + parts[0];
     partial = parts.pop() ?? "";
-    yield* parts;
+    yield* parts.filter(Boolean); // Empty lines are heartbeats.
   }
 }

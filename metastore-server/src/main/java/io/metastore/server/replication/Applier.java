@@ -137,7 +137,7 @@ public final class Applier implements ReplicatedStateMachine {
             }
             since = slow.executed(since, commands);
             if (entry.index() < last.index() && state.isBatchLarge()) {
-                // Entries that each fit in memory may not fit together.
+                // Staging is slower than a commit between entries.
                 commit(entry);
                 since = slow.now();
                 clock = System.nanoTime();
@@ -187,6 +187,7 @@ public final class Applier implements ReplicatedStateMachine {
     private List<Outcome> applyOwn(List<Command> commands, CommittedEntry entry) {
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
+            state.limitResponses(Math.max(1, maxAnswerBytes - answerBytes));
             boolean fits = quota.hasSpaceFor(command);
             Outcome outcome = state.apply(command, entry.index(), entry.term());
             Outcome told = fits || outcome instanceof Outcome.Rejected ? outcome : NO_SPACE;
@@ -210,6 +211,7 @@ public final class Applier implements ReplicatedStateMachine {
     }
 
     private void applyOthers(List<Command> commands, CommittedEntry entry) {
+        state.limitResponses(0);
         for (Command command : commands) {
             applied(command, state.apply(command, entry.index(), entry.term()));
         }

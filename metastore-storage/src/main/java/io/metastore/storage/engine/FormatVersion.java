@@ -1,7 +1,7 @@
 package io.metastore.storage.engine;
 
+import io.metastore.storage.internal.FormatRecord;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ final class FormatVersion {
     /** Since 2 the newest record of a key may be without its value, which is in history then. */
     static final int CURRENT = 2;
 
-    private static final byte[] KEY = "format".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY = FormatRecord.key();
 
     private FormatVersion() {}
 
@@ -23,7 +23,7 @@ final class FormatVersion {
             write(engine);
             return;
         }
-        int version = stored.length == Integer.BYTES ? ByteBuffer.wrap(stored).getInt() : -1;
+        int version = stored.length == Integer.BYTES ? ByteBuffer.wrap(stored).getInt() & ~FormatRecord.STAGED : -1;
         if (version < 1) {
             throw new EngineException(String.format(Locale.ROOT, "%s: the format version is damaged", where));
         }

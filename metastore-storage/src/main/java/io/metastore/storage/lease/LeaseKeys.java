@@ -3,6 +3,7 @@ package io.metastore.storage.lease;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.RangeSize;
@@ -11,19 +12,21 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The index of keys attached to leases, stored in the engine by lease ID and key. It is read by
  * cursor, and only the open batch's changes are in memory. Confined to the apply thread, except for
- * {@link #stored}, {@link #page}, {@link #size} and {@link #has}.
+ * the static methods.
  */
 final class LeaseKeys {
     private static final byte[] NOTHING = {};
+    private static final int PAGE_KEYS = 1024;
+    private static final int PAGE_BYTES = 256 << 10;
 
     private final KvEngine engine;
     // Of the open batch: per lease and key, whether it is attached in the end.
@@ -43,27 +46,17 @@ final class LeaseKeys {
         changesOf(leaseId).put(key, false);
     }
 
-    /** In key order, with what the open batch has changed. */
-    List<Key> attached(long leaseId) {
-        List<Key> stored = stored(leaseId);
-        Map<Key, Boolean> changed = changes.get(leaseId);
-        if (changed == null) {
-            return stored;
-        }
-        TreeSet<Key> keys = new TreeSet<>(stored);
-        changed.forEach((key, isAttached) -> {
-            if (isAttached) {
-                keys.add(key);
-            } else {
-                keys.remove(key);
-            }
-        });
-        return List.copyOf(keys);
+    /** In key order, including the open batch. */
+    Iterator<Key> attached(long leaseId) {
+        return new AttachedKeys(after -> page(engine, leaseId, after), changes.getOrDefault(leaseId, Map.of()));
     }
 
     /** The first and the last of {@link #attached}, which may be one key; empty if there is none. Reads no others. */
     List<Key> ends(long leaseId) {
-        Map<Key, Boolean> changed = changes.getOrDefault(leaseId, Map.of());
+        return ends(engine, leaseId, changes.getOrDefault(leaseId, Map.of()));
+    }
+
+    static List<Key> ends(KvEngine engine, long leaseId, Map<Key, Boolean> changed) {
         List<Key> candidates = new ArrayList<>();
         changed.forEach((key, isAttached) -> {
             if (isAttached) {
@@ -89,25 +82,18 @@ final class LeaseKeys {
         }
     }
 
-    /** Any thread: in key order, as of the last batch. */
-    List<Key> stored(long leaseId) {
-        List<Key> keys = new ArrayList<>();
-        try (Cursor cursor = engine.cursor(Bucket.LEASE_KEY, idBytes(leaseId), endOf(leaseId))) {
-            while (cursor.next()) {
-                keys.add(keyOf(cursor));
-            }
-        }
-        return keys;
+    static List<Key> page(EngineReader engine, long leaseId, @Nullable Key after) {
+        return page(engine, leaseId, after, PAGE_KEYS, PAGE_BYTES);
+    }
+
+    static boolean isFull(List<Key> page) {
+        return page.size() == PAGE_KEYS || page.stream().mapToLong(Key::length).sum() >= PAGE_BYTES;
     }
 
     /**
-     * Any thread: the first of {@link #stored}.
-     *
-     * @param after a key that they are to be above; null for none
-     * @param mostKeys so many at most
-     * @param enoughBytes no further key once they are so long together
+     * See {@link Lessor#pageOf}.
      */
-    List<Key> page(long leaseId, @Nullable Key after, int mostKeys, long enoughBytes) {
+    static List<Key> page(EngineReader engine, long leaseId, @Nullable Key after, int mostKeys, long enoughBytes) {
         byte[] from = after == null ? idBytes(leaseId) : row(leaseId, after.successor());
         List<Key> keys = new ArrayList<>();
         long bytes = 0;
@@ -121,8 +107,8 @@ final class LeaseKeys {
         return keys;
     }
 
-    /** Any thread: how many {@link #stored} has, holding none of them, and counting no further than so many. */
-    RangeSize size(long leaseId, long mostKeys) {
+    /** See {@link Lessor#sizeOf}. */
+    static RangeSize size(EngineReader engine, long leaseId, long mostKeys) {
         long keys = 0;
         long bytes = 0;
         try (Cursor cursor = engine.cursor(Bucket.LEASE_KEY, idBytes(leaseId), endOf(leaseId))) {
@@ -134,8 +120,7 @@ final class LeaseKeys {
         return new RangeSize(keys, bytes);
     }
 
-    /** Any thread: whether {@link #stored} has the key. */
-    boolean has(long leaseId, Key key) {
+    static boolean has(EngineReader engine, long leaseId, Key key) {
         return engine.get(Bucket.LEASE_KEY, row(leaseId, key)) != null;
     }
 

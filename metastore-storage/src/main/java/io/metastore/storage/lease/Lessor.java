@@ -3,8 +3,10 @@ package io.metastore.storage.lease;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
+import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.RangeSize;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Lessor {
     private final KvEngine engine;
+    private final @Nullable MvccStore store;
     private final List<LeaseListener> listeners = new CopyOnWriteArrayList<>();
 
     // Written by the apply thread at publication, read by all.
@@ -35,6 +39,18 @@ public final class Lessor {
     private final LeaseKeys keys;
 
     public Lessor(KvEngine engine) {
+        this(engine, null);
+    }
+
+    /** Creates a lessor whose changes go into the batches of the store's writer, which may stage them. */
+    public static Lessor of(KvEngine engine, MvccStore store) {
+        Lessor lessor = new Lessor(engine, store);
+        store.writer().onStaged(lessor.keys::forgetChanges);
+        return lessor;
+    }
+
+    private Lessor(KvEngine engine, @Nullable MvccStore store) {
+        this.store = store;
         this.engine = engine;
         this.keys = new LeaseKeys(engine);
         load();
@@ -59,7 +75,17 @@ public final class Lessor {
 
     /** The keys attached to the lease as of the last batch, in key order. Reads the engine. */
     public List<Key> keysOf(long id) {
-        return keys.stored(id);
+        return pageOf(id, null, Integer.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** Like {@link #keysOf} in bounded memory. Later keys may come from a later batch. */
+    public Iterable<Key> scanKeys(long id) {
+        return () -> new AttachedKeys(after -> read(rows -> LeaseKeys.page(rows, id, after)), Map.of());
+    }
+
+    /** The first and last of {@link #keysOf}; empty if there are none, or finding them would take a scan. */
+    public List<Key> endsOf(long id) {
+        return read(rows -> rows instanceof KvEngine live ? LeaseKeys.ends(live, id, Map.of()) : List.of());
     }
 
     /**
@@ -69,7 +95,7 @@ public final class Lessor {
      * @param enoughBytes the page ends once its keys reach this total size
      */
     public List<Key> pageOf(long id, @Nullable Key after, int mostKeys, long enoughBytes) {
-        return keys.page(id, after, mostKeys, enoughBytes);
+        return read(rows -> LeaseKeys.page(rows, id, after, mostKeys, enoughBytes));
     }
 
     /**
@@ -78,12 +104,12 @@ public final class Lessor {
      * @param mostKeys counting stops at this number
      */
     public RangeSize sizeOf(long id, long mostKeys) {
-        return keys.size(id, mostKeys);
+        return read(rows -> LeaseKeys.size(rows, id, mostKeys));
     }
 
     /** Whether {@link #keysOf} has the key. */
     public boolean isAttached(long id, Key key) {
-        return keys.has(id, key);
+        return read(rows -> LeaseKeys.has(rows, id, key));
     }
 
     /**
@@ -104,7 +130,14 @@ public final class Lessor {
 
     /** The keys attached to the lease, the open batch included, in key order. */
     public List<Key> keysNow(long id) {
-        return keys.attached(id);
+        List<Key> all = new ArrayList<>();
+        scanKeysNow(id).forEach(all::add);
+        return all;
+    }
+
+    /** Like {@link #keysNow} in bounded memory. The caller may detach the keys that it has received. */
+    public Iterable<Key> scanKeysNow(long id) {
+        return () -> keys.attached(id);
     }
 
     /**
@@ -134,7 +167,7 @@ public final class Lessor {
      * Removes a lease whose keys are already deleted and thus detached.
      */
     public void revoke(EngineBatch batch, long id) {
-        assert keys.attached(id).isEmpty() : "lease " + id + " still has keys";
+        assert !keys.attached(id).hasNext() : "lease " + id + " still has keys";
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
         changes.put(id, Optional.empty());
         news.add(listener -> listener.revoked(id));
@@ -188,6 +221,10 @@ public final class Lessor {
         load();
         Collection<Lease> now = all();
         listeners.forEach(listener -> listener.reset(now));
+    }
+
+    private <T> T read(Function<EngineReader, T> read) {
+        return store == null ? read.apply(engine) : store.readRows(read);
     }
 
     private Optional<Lease> findNow(long id) {

@@ -1,6 +1,8 @@
 package io.metastore.storage.mvcc;
 
 import io.metastore.api.EtcdException;
+import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.internal.cache.ValueLoader;
 import io.metastore.storage.mvcc.internal.compaction.Hashes;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -177,6 +180,21 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
+     * Visits the next changes in {@code [from, to)} in bounded memory: whole revisions up to about {@code maxBytes}, or
+     * a part of the first revision if that alone is larger.
+     *
+     * @param visitor receives each change with the length of the KeyValue that it supersedes, which counts as its size too
+     * @return the position to continue from
+     */
+    public Revision changesBetween(
+            Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor)
+            throws CompactedException {
+        ChangeReader.Page page = ReadTxn.run(state, txn -> ChangeReader.page(txn, from, to, maxRevisions, maxBytes));
+        page.changes().forEach(found -> visitor.accept(found.change(), found.previousBytes()));
+        return page.next();
+    }
+
+    /**
      * Visits the next changes of one key range, in whole revisions, if they can be found faster than by {@link #changes}.
      *
      * @param sharers the number of ranges that could share one call of {@link #changes} instead; at least 1
@@ -211,6 +229,20 @@ public final class MvccStore implements AutoCloseable {
             before = values.peek(change.key(), before.record().superseded());
         }
         return before == null || before.isTombstone() || revision < compactedRevision() ? null : before.keyValue();
+    }
+
+    /** Like {@link KvEngine#snapshot}, but without the chunks of a batch that is not committed yet. */
+    public EngineSnapshot snapshot() {
+        return state.rows().snapshot();
+    }
+
+    /** Reads rows that were written through {@link WriteTxn#batch} and committed. The read may run several times. */
+    public <T> T readRows(Function<EngineReader, T> read) {
+        return ReadTxn.run(state, txn -> state.rows().read(read));
+    }
+
+    public MvccConfig config() {
+        return state.config();
     }
 
     /** The one writer; apply thread only. */

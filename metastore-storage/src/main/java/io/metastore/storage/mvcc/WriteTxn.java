@@ -19,6 +19,7 @@ import io.metastore.storage.mvcc.internal.txn.PendingView;
 import io.metastore.storage.mvcc.internal.txn.RangeReader;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import io.metastore.storage.mvcc.internal.txn.StoreState;
+import io.metastore.storage.mvcc.internal.txn.TrackedBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -30,34 +31,62 @@ import org.jspecify.annotations.Nullable;
  * thread.
  * <p>A batch is {@code (begin … end)* commit}. Between {@code begin} and {@code end} one command
  * makes its changes, which share a main revision; nothing is visible to others before {@code
- * commit} has written them atomically.
+ * commit} has completed.
+ *
+ * <p>A batch that outgrows its memory is staged: written to the engine in chunks, above the published revision. Where
+ * the chunks end affects no result.
  */
 public final class WriteTxn implements ReadView {
     private static final int NO_CHANGE = 0;
+
+    /** The heap for one chunk. The puts of one request of the default maximum size fit. */
+    private static final int CHUNK_BYTES = 6 << 20;
+
+    /** The heap for one change, in addition to the copies of its key and value. */
+    private static final int CHANGE_BYTES = 400;
+
+    /** Watchers read a batch from history if its events exceed this, including previous values. */
+    private static final int MAX_EVENT_BYTES = 4 << 20;
+
+    private static final int LARGE_BATCH_BYTES = 1 << 20;
 
     private final StoreState store;
     private final OperationCounts operations;
     private final Compactor compactor;
     private final EngineBatch batch;
+    private final TrackedBatch otherRows;
     private final PendingKeys pending = new PendingKeys();
     private final byte[] scratch = new byte[RecordHeader.MAX_HEADER_BYTES];
 
     private List<Change> changes = new ArrayList<>();
     private List<LiveDelta> deltas = new ArrayList<>();
     private final List<Erasure.Job> compactions = new ArrayList<>();
+    private long maxChunkBytes = CHUNK_BYTES;
+    private long maxResponseBytes;
+    private Runnable onStaged = () -> {};
+
+    // State of the open batch.
+    private long chunkBytes;
+    private long eventBytes;
+    private int records;
+    private long stagedRevision;
+    private boolean streamsChanges;
+
     private long lastRevision;
     private long compactMark;
     private long liveKeys;
     // State of the current command.
     private long sub = NO_CHANGE;
     private int done;
-    private long answerBytes;
+    private long responseBytes;
 
     WriteTxn(StoreState store, OperationCounts operations, Compactor compactor) {
         this.operations = operations;
         this.compactor = compactor;
         this.store = store;
         this.batch = store.engine().newBatch();
+        this.otherRows = new TrackedBatch(batch);
+        this.maxResponseBytes = store.config().maxReadBytes();
         reset();
     }
 
@@ -65,7 +94,7 @@ public final class WriteTxn implements ReadView {
     public long begin() {
         sub = NO_CHANGE;
         done = 0;
-        answerBytes = 0;
+        responseBytes = 0;
         return lastRevision;
     }
 
@@ -143,10 +172,9 @@ public final class WriteTxn implements ReadView {
      * @throws ResponseTooLargeException if the response would exceed the read memory limit
      */
     public void hold(Head head) {
-        answerBytes += RangeReader.ENTRY_BYTES + head.stored.keyValueLength();
-        long maxBytes = store.config().maxReadBytes();
-        if (answerBytes > maxBytes) {
-            throw new ResponseTooLargeException(answerBytes, maxBytes);
+        responseBytes += RangeReader.ENTRY_BYTES + head.stored.keyValueLength();
+        if (responseBytes > maxResponseBytes) {
+            throw new ResponseTooLargeException(responseBytes, maxResponseBytes);
         }
     }
 
@@ -166,11 +194,10 @@ public final class WriteTxn implements ReadView {
         if (revision < compactMark) {
             throw new EtcdException(EtcdError.COMPACTED);
         }
-        HeadSource source = new PendingView(ReadTxn.begin(store), pending, revision);
-        long maxBytes = store.config().maxReadBytes();
-        RangeReader reader = new RangeReader(query, source, answerBytes, maxBytes);
+        HeadSource source = new PendingView(ReadTxn.begin(store), pending, revision, stagedRevision);
+        RangeReader reader = new RangeReader(query, source, responseBytes, maxResponseBytes);
         RangeResult result = reader.read(now);
-        answerBytes = reader.bytes();
+        responseBytes = reader.bytes();
         return result;
     }
 
@@ -207,7 +234,29 @@ public final class WriteTxn implements ReadView {
 
     /** The open batch, for whatever else must be written together with the changes. */
     public EngineBatch batch() {
-        return batch;
+        return otherRows;
+    }
+
+    /** Whether the batch should be committed before further commands are applied. */
+    public boolean isLarge() {
+        return streamsChanges
+                || batch.bytes() > LARGE_BATCH_BYTES
+                || eventBytes > MAX_EVENT_BYTES / 2
+                || chunkBytes > maxChunkBytes / 2;
+    }
+
+    /** Sets the listener that runs when the rows added to {@link #batch} so far have been staged in the engine. */
+    public void onStaged(Runnable listener) {
+        onStaged = listener;
+    }
+
+    /** Sets the memory for the response of each following command, up to {@link MvccConfig#maxReadBytes}. */
+    public void limitResponses(long maxBytes) {
+        maxResponseBytes = Math.min(maxBytes, store.config().maxReadBytes());
+    }
+
+    void limitChunks(long maxBytes) {
+        maxChunkBytes = maxBytes;
     }
 
     /**
@@ -223,9 +272,9 @@ public final class WriteTxn implements ReadView {
         if (revision > revision()) {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
-        long records = liveKeys + revision - Math.max(0, compactMark);
+        long toHash = liveKeys + revision - Math.max(0, compactMark);
         compactions.add(
-                new Erasure.Job(compactMark, revision, records <= store.config().hashedRecords()));
+                new Erasure.Job(compactMark, revision, toHash <= store.config().hashedRecords()));
         compactMark = revision;
         Meta.SCHEDULED_COMPACTION.put(batch, revision);
     }
@@ -238,27 +287,53 @@ public final class WriteTxn implements ReadView {
     }
 
     /**
-     * Writes the batch, publishes its revision and compact revision, and returns its changes in
-     * order.
+     * Writes the batch, publishes its revision and compact revision, and returns its changes in order. Those of a large
+     * batch are {@link StoredChanges}.
      */
     public List<Change> commit() {
+        List<Change> published = publish();
+        startCompactions();
+        return published;
+    }
+
+    /** Like {@link #commit}, but the batch's compactions erase none of its changes before {@link #startCompactions}. */
+    public List<Change> publish() {
         assert sub == NO_CHANGE : "commit inside a command";
+        List<Change> published = streamsChanges
+                ? new StoredChanges(store.history(), store.currentRevision() + 1, lastRevision, records)
+                : changes;
+        putNewestVersions();
+        store.write(batch, pending, deltas, records, lastRevision, compactMark);
+        clear();
+        return published;
+    }
+
+    /** Starts erasing for the compactions of the batch that was just published. */
+    public void startCompactions() {
+        compactions.forEach(compactor::schedule);
+        compactions.clear();
+    }
+
+    private void stage() {
+        putNewestVersions();
+        store.stage(otherRows, pending, deltas);
+        stagedRevision = revision();
+        streamsChanges = true;
+        clearChunk();
+        onStaged.run();
+    }
+
+    private void putNewestVersions() {
         for (PendingKeys.Version version : pending.all()) {
             store.keys().put(batch, version.head());
         }
-        store.write(batch, pending, deltas, changes.size(), lastRevision, compactMark);
-        compactions.forEach(compactor::schedule);
-        List<Change> published = changes;
-        changes = new ArrayList<>();
-        clear();
-        return published;
     }
 
     /**
      * Discards the open batch and returns to the published state.
      */
     void reset() {
-        changes = new ArrayList<>();
+        compactions.clear();
         clear();
         lastRevision = store.currentRevision();
         compactMark = store.compactedRevision();
@@ -267,14 +342,23 @@ public final class WriteTxn implements ReadView {
     }
 
     private void clear() {
-        batch.clear();
+        clearChunk();
+        eventBytes = 0;
+        records = 0;
+        stagedRevision = 0;
+        streamsChanges = false;
+    }
+
+    private void clearChunk() {
+        otherRows.clear();
         pending.clear();
+        changes = new ArrayList<>();
         deltas = new ArrayList<>();
-        compactions.clear();
+        chunkBytes = 0;
     }
 
     private PendingView now() {
-        return new PendingView(ReadTxn.begin(store), pending, revision());
+        return new PendingView(ReadTxn.begin(store), pending, revision(), stagedRevision);
     }
 
     /**
@@ -293,6 +377,11 @@ public final class WriteTxn implements ReadView {
     }
 
     private KeyVersion add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable KeyVersion before) {
+        // Checked before the change, so that a single large value takes the normal path.
+        if (chunkBytes > maxChunkBytes) {
+            stage();
+        }
+        streamsChanges |= eventBytes > MAX_EVENT_BYTES;
         // A tombstone below the published compact revision may be erased. The revision pending in this batch
         // does not count: readers follow the link until the batch is published.
         RecordHeader superseded =
@@ -311,6 +400,9 @@ public final class WriteTxn implements ReadView {
         int headerBytes = record.encodeHeader(scratch);
         batch.put(Bucket.REV, History.key(record.main(), record.sub()), scratch, headerBytes, keyValue);
         pending.add(head, before);
+        records++;
+        chunkBytes += CHANGE_BYTES + 3L * keyValue.length + 8L * key.length();
+        eventBytes += (long) keyValue.length + record.supersededBytes();
         store.size().addPending(record.cost());
         changes.add(new Change(record.revision(), record.tombstone(), key, keyValue, record.superseded()));
         if (record.liveDelta() != 0) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandAccess {
     private final AuthState auth;
     private final Caller caller;
-    private final LongFunction<List<Key>> keysOfLease;
+    private final LongFunction<? extends Iterable<Key>> keysOfLease;
     private final LongFunction<List<Key>> endsOfLease;
 
     /**
@@ -37,11 +37,16 @@ public final class CommandAccess {
     }
 
     /**
+     * Creates a check that need not load the keys of a lease.
+     *
      * @param endsOfLease the first and last attached key, found without a scan; a lease may have
      * very many keys, and these two usually decide the check
      */
-    CommandAccess(
-            AuthState auth, Caller caller, LongFunction<List<Key>> keysOfLease, LongFunction<List<Key>> endsOfLease) {
+    public CommandAccess(
+            AuthState auth,
+            Caller caller,
+            LongFunction<? extends Iterable<Key>> keysOfLease,
+            LongFunction<List<Key>> endsOfLease) {
         this.auth = auth;
         this.caller = caller;
         this.keysOfLease = keysOfLease;
@@ -156,7 +161,7 @@ public final class CommandAccess {
         return refusalToWriteEach(keysOfLease.apply(lease));
     }
 
-    private @Nullable EtcdError refusalToWriteEach(List<Key> keys) {
+    private @Nullable EtcdError refusalToWriteEach(Iterable<Key> keys) {
         for (Key key : keys) {
             EtcdError refusal = auth.refusalToWrite(caller, KeyRange.ofKey(key));
             if (refusal != null) {

@@ -32,7 +32,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine. Each batch of commands becomes one engine write and is then
+ * The replicated state machine. Each batch of commands is written atomically and is then
  * published to readers. The same log entries always produce the same state and outcomes, regardless
  * of batching and restarts.
  * <p>A batch is {@code apply* commit}. Only the apply thread may call those methods, {@link
@@ -41,8 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateMachine implements AutoCloseable {
     private static final long REWRITE_MARGIN_BYTES = 256L << 20;
-
-    private static final int LARGE_BATCH_BYTES = 1 << 20;
 
     private final KvEngine engine;
     private final MvccStore store;
@@ -72,7 +70,7 @@ public final class StateMachine implements AutoCloseable {
     private StateMachine(KvEngine engine, MvccConfig config) {
         this.engine = engine;
         this.store = MvccStore.open(engine, config);
-        this.leases = new Lessor(engine);
+        this.leases = Lessor.of(engine, store);
         this.alarms = new AlarmStore(engine);
         this.members = new MemberStore(engine);
         this.auth = new AuthStore(engine);
@@ -116,6 +114,14 @@ public final class StateMachine implements AutoCloseable {
         return outcome;
     }
 
+    /**
+     * Sets the memory for the response of each following command. A larger response becomes {@link Outcome.Unanswered},
+     * and the command still takes effect. With 0, ranges and previous values are not even read.
+     */
+    public void limitResponses(long maxBytes) {
+        txn.limitResponses(maxBytes);
+    }
+
     /** The revision including the open batch. */
     public long pendingRevision() {
         return writer.revision();
@@ -125,7 +131,7 @@ public final class StateMachine implements AutoCloseable {
      * Whether the open batch is large enough that it should be committed before applying more.
      */
     public boolean isBatchLarge() {
-        return writer.batch().bytes() > LARGE_BATCH_BYTES;
+        return writer.isLarge();
     }
 
     /**
@@ -138,7 +144,7 @@ public final class StateMachine implements AutoCloseable {
             throw new IllegalStateException(String.format(Locale.ROOT, "commit of %s after %s", mark, applied));
         }
         mark.write(writer.batch());
-        List<Change> changes = writer.commit();
+        List<Change> changes = writer.publish();
         leases.publish();
         alarms.publish();
         members.publish();
@@ -146,6 +152,7 @@ public final class StateMachine implements AutoCloseable {
         applied = mark;
         batchOpen = false;
         tellListeners(changes);
+        writer.startCompactions();
     }
 
     /**
@@ -311,7 +318,7 @@ public final class StateMachine implements AutoCloseable {
      */
     public Backup backup(String storageVersion) {
         long start = System.nanoTime();
-        EngineSnapshot now = engine.snapshot();
+        EngineSnapshot now = store.snapshot();
         AppliedMark mark = AppliedMark.read(now);
         Backup backup = Backup.of(now, backupsMeasure, mark.index(), mark.term(), storageVersion);
         openBackups.incrementAndGet();
@@ -388,7 +395,7 @@ public final class StateMachine implements AutoCloseable {
     }
 
     private CommandAccess access(Caller caller) {
-        return new CommandAccess(auth.stateNow(), caller, leases::keysNow, leases::endsNow);
+        return new CommandAccess(auth.stateNow(), caller, leases::scanKeysNow, leases::endsNow);
     }
 
     private void requireNoOpenBatch() {

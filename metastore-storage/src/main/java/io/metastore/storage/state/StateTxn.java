@@ -9,7 +9,6 @@ import io.metastore.api.rpc.AlarmResponse;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.AuthenticateResponse;
 import io.metastore.api.rpc.DeleteRangeRequest;
-import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.PutRequest;
@@ -31,8 +30,6 @@ import io.metastore.storage.mvcc.ReadView;
 import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import io.metastore.storage.mvcc.WriteTxn;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +48,8 @@ public final class StateTxn {
     private final AuthStore auth;
     private long index;
     private long term;
+    private final ResponseTooLargeException unwanted = new ResponseTooLargeException(1, 0);
+    private boolean responds = true;
     // Set if the current command's response is too large to build.
     private @Nullable ResponseTooLargeException unanswerable;
 
@@ -66,8 +65,13 @@ public final class StateTxn {
     void begin(long entryIndex, long entryTerm) {
         index = entryIndex;
         term = entryTerm;
-        unanswerable = null;
+        unanswerable = responds ? null : unwanted;
         keys.begin();
+    }
+
+    void limitResponses(long maxBytes) {
+        responds = maxBytes > 0;
+        keys.limitResponses(maxBytes);
     }
 
     void end() {
@@ -181,24 +185,15 @@ public final class StateTxn {
     }
 
     ResponseBody deleteRange(DeleteRangeRequest delete) {
-        List<Head> previous = new ArrayList<>();
+        DeleteBody body = new DeleteBody(keys);
         KeyRange range = KeyRange.fromRequest(delete.getKey(), delete.getRangeEnd());
         long deleted = keys.deleteRange(range, head -> {
             detach(head.lease(), head.key());
-            if (delete.getPrevKv()) {
-                previous.add(head);
+            if (delete.getPrevKv() && unanswerable == null) {
+                body.addPrevious(head);
             }
         });
-        return deleted == 0 ? ResponseBody.EMPTY : answer(() -> deletion(deleted, previous));
-    }
-
-    private ResponseBody deletion(long deleted, List<Head> previous) {
-        previous.forEach(keys::hold);
-        keys.loadValues(previous);
-        BodyBuilder body =
-                new BodyBuilder(2 * previous.size()).varint(DeleteRangeResponse.DELETED_FIELD_NUMBER, deleted);
-        previous.forEach(head -> body.message(DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, head));
-        return body.build();
+        return deleted == 0 ? ResponseBody.EMPTY : answer(() -> body.build(deleted));
     }
 
     void compact(long revision) {
@@ -248,7 +243,7 @@ public final class StateTxn {
      * Revokes a lease and deletes its keys, in key order and in one revision.
      */
     void revoke(long id) {
-        for (Key key : leases.keysNow(id)) {
+        for (Key key : leases.scanKeysNow(id)) {
             keys.deleteRange(KeyRange.ofKey(key), head -> detach(head.lease(), head.key()));
         }
         leases.revoke(keys.batch(), id);

@@ -1,6 +1,7 @@
 package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
+import io.metastore.storage.mvcc.StoredChanges;
 import java.util.List;
 
 /**
@@ -11,6 +12,7 @@ public interface ChangeListener {
 
     /**
      * One batch is published: {@code revision} is now current, {@code changes} are all its changes in revision order.
+     * Those of a large batch are {@link StoredChanges}, which need not fit the heap.
      */
     void published(long revision, List<Change> changes);
 

@@ -2,6 +2,7 @@ package io.metastore.storage.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.metastore.api.rpc.AlarmResponse;
 import io.metastore.api.rpc.CompactionResponse;
@@ -12,7 +13,9 @@ import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.TxnResponse;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Change;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.state.RandomCommands.Entry;
 import io.metastore.storage.watch.ChangeListener;
 import java.nio.file.Path;
@@ -101,6 +104,30 @@ final class Replica implements AutoCloseable {
         if (last > state.appliedIndex()) {
             state.commit(last, batch.get(batch.size() - 1).term());
         }
+    }
+
+    /** Applies entries without committing them, and loses nothing that was written before the crash. */
+    void crashWhileApplying(List<Entry> batch) {
+        List<Object> before = visibleState();
+        for (Entry entry : batch) {
+            entry.commands().forEach(command -> state.apply(command, entry.index(), entry.term()));
+        }
+        assertThat(visibleState()).as("during the batch").isEqualTo(before);
+        flushed = directory.resolve("checkpoint-" + checkpoints++);
+        engine.checkpoint(flushed);
+        crash();
+        assertThat(visibleState()).as("after the crash").isEqualTo(before);
+    }
+
+    private List<Object> visibleState() {
+        return List.of(
+                StateDigest.of(state),
+                StateDigest.hashesOf(state),
+                state.store().liveKeys(),
+                ByteString.copyFrom(state.store()
+                        .range(RangeQuery.of(KeyRange.ALL, 0))
+                        .body()
+                        .toByteArray()));
     }
 
     /** What is written by now survives a crash. */

@@ -6,6 +6,7 @@ import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.mvcc.Chunks;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.RandomCommands.Entry;
 import java.io.IOException;
@@ -109,11 +110,14 @@ class SimulatorTest {
         }
 
         private void step(Replica replica) {
+            Chunks.limit(replica.state().store(), random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2000));
+            int applied = (int) replica.appliedIndex();
             switch (random.nextInt(40)) {
                 case 0 -> replica.crash();
                 case 1, 2 -> replica.flush();
                 case 3 -> install(replica);
                 case 4 -> replica.state().defragment();
+                case 5, 6, 7 -> replica.crashWhileApplying(log.subList(applied, Math.min(log.size(), applied + 20)));
                 default -> applySome(replica);
             }
             check(replica);

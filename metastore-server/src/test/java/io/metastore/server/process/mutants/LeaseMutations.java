@@ -52,8 +52,8 @@ public final class LeaseMutations {
         return CompletableFuture.completedFuture(SHORTEST);
     }
 
-    public static List<Key> none(List<Key> keys) {
-        if (!keys.isEmpty()) {
+    public static List<Key> none(Iterable<Key> keys) {
+        if (keys.iterator().hasNext()) {
             Effect.count();
         }
         return List.of();
@@ -125,7 +125,7 @@ public final class LeaseMutations {
         private KeysLeft() {}
 
         @Advice.OnMethodExit
-        static void exit(@Advice.Return(readOnly = false) List<Key> keys) {
+        static void exit(@Advice.Return(readOnly = false) Iterable<Key> keys) {
             keys = none(keys);
         }
     }

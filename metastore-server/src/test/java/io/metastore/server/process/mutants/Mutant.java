@@ -141,7 +141,7 @@ public enum Mutant {
             LeaseMutations.NotRenewed.class),
     LEASE_LEAVES_KEYS(
             "a lease ends and leaves its keys",
-            method("io.metastore.storage.lease.Lessor", "keysNow", 1),
+            method("io.metastore.storage.lease.Lessor", "scanKeysNow", 1),
             LeaseMutations.KeysLeft.class),
     KEY_STAYS_ATTACHED(
             "a key that is deleted, or put without its lease, stays attached",

@@ -25,7 +25,7 @@ public final class RecordCache implements AutoCloseable {
      * Creates an empty cache.
      *
      * @param maxBytes the limit for records in memory, disabled below 16 KiB; the tables add 16 to
-     * 32 bytes per record, and 12 to 24 per spilled record
+     * 32 bytes per record, and up to {@code maxBytes} again for spilled records
      * @param maxSpillBytes the spill file's size limit, 0 for no file
      * @param directory the spill file's directory, null for no file
      * @param history loads the values of metadata-only records
@@ -37,8 +37,9 @@ public final class RecordCache implements AutoCloseable {
         long share = file == null ? 0 : file.capacity() / parts.length;
         share -= share % SpillRegion.SEGMENT_BYTES;
         for (int i = 0; i < parts.length; i++) {
-            SpillRegion region =
-                    file == null || share < SpillRegion.MIN_BYTES ? null : new SpillRegion(file, i * share, share);
+            SpillRegion region = file == null || share < SpillRegion.MIN_BYTES
+                    ? null
+                    : new SpillRegion(file, i * share, share, maxBytes / parts.length);
             parts[i] = new CacheShard(maxBytes / parts.length, file, region);
         }
     }

@@ -37,10 +37,12 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.nativeOrder());
 
     private static final int MIN_TABLE = 1 << 6;
+    private static final int ALWAYS_ALLOWED_TABLE_BYTES = 64 << 10;
     private static final int UNITS = SEGMENT_BYTES / Long.BYTES;
 
     private final SpillFile file;
     private final long start;
+    private final long maxTableBytes;
     private final int[] ends;
     // How often each segment has been reused.
     private final AtomicIntegerArray laps;
@@ -56,8 +58,10 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     /**
      * @param start the region's byte offset in the file
      * @param bytes the region's size, at least {@link #MIN_BYTES}
+     * @param maxTableBytes the heap for the index; when that is full, each new record displaces another
      */
-    SpillRegion(SpillFile file, long start, long bytes) {
+    SpillRegion(SpillFile file, long start, long bytes, long maxTableBytes) {
+        this.maxTableBytes = Math.max(ALWAYS_ALLOWED_TABLE_BYTES, maxTableBytes);
         this.file = file;
         this.start = start;
         this.ends = new int[Math.toIntExact(bytes / SEGMENT_BYTES)];
@@ -196,7 +200,11 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     private void put(int hash, int position) {
         int slot = slotOf(hash);
         if (table[slot] == NONE && 3 * (records + 1) > 2 * table.length) {
-            grow();
+            if (2L * Long.BYTES * table.length <= maxTableBytes) {
+                grow();
+            } else {
+                freeNear(hash);
+            }
             slot = slotOf(hash);
         }
         if (table[slot] == NONE) {
@@ -232,6 +240,15 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         }
         table[gap] = NONE;
         records--;
+    }
+
+    private void freeNear(int hash) {
+        int mask = table.length - 1;
+        int slot = hash & mask;
+        while (table[slot] == NONE) {
+            slot = (slot + 1) & mask;
+        }
+        free(slot);
     }
 
     private void grow() {

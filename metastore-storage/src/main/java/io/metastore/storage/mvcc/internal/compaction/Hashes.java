@@ -44,7 +44,7 @@ public final class Hashes {
 
     /** Hashes all replicated buckets at the current revision. */
     public int hashState() {
-        return ReadTxn.run(store, txn -> hasher(txn, txn.revision()).hashState(store.engine()));
+        return ReadTxn.run(store, txn -> hasher(txn, txn.revision()).hashState(store.rows()));
     }
 
     private static KvHasher hasher(ReadTxn txn, long revision) {

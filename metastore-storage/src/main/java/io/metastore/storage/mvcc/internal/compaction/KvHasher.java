@@ -2,11 +2,13 @@ package io.metastore.storage.mvcc.internal.compaction;
 
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
-import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.internal.record.HistoryCursor;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.CommittedRows;
 import io.metastore.storage.mvcc.internal.txn.PublishedView;
 import io.metastore.storage.mvcc.internal.txn.ReadTxn;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +17,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The hash that etcd members compare: CRC-32C over {@code "key"} and each record up to a revision.
@@ -25,6 +28,7 @@ import java.util.zip.CRC32C;
  */
 public final class KvHasher {
     private static final byte[] SEED = "key".getBytes(StandardCharsets.US_ASCII);
+    private static final int MIN_SET_BYTES = 64 << 10;
 
     private final ReadTxn txn;
     private final long compacted;
@@ -53,8 +57,14 @@ public final class KvHasher {
     }
 
     /** A hash of all replicated buckets; what compaction may or may not have erased yet makes no difference. */
-    public int hashState(KvEngine engine) {
+    public int hashState(CommittedRows rows) {
         hash(true);
+        try (EngineSnapshot snapshot = rows.snapshot()) {
+            return hashOtherBuckets(snapshot);
+        }
+    }
+
+    private int hashOtherBuckets(EngineReader engine) {
         for (Bucket bucket : new Bucket[] {Bucket.LEASE, Bucket.LEASE_KEY, Bucket.AUTH, Bucket.MEMBER, Bucket.ALARM}) {
             crc.update(bucket.name().getBytes(StandardCharsets.US_ASCII));
             try (Cursor cursor = engine.cursor(bucket, null, null)) {
@@ -72,9 +82,32 @@ public final class KvHasher {
      *     where it is still erasing: else members with equal content could tell different hashes
      */
     private int hash(boolean keepsAny) {
-        RevisionSet superseded = supersededBelowMark(keepsAny ? revision : compacted);
         crc.update(SEED);
-        try (HistoryCursor cursor = txn.history().walk(0, 0, revision)) {
+        // The superseded records may not fit the heap. They are then found for one window of revisions at a time.
+        long from = 0;
+        long width = compacted + 1;
+        while (from <= compacted && !txn.isReplaced()) {
+            long to = from + Math.min(compacted - from, width - 1);
+            RevisionSet superseded = supersededIn(from, to, keepsAny ? revision : compacted);
+            if (superseded == null) {
+                width = (to - from + 1) / 2;
+            } else {
+                hashRecords(from, Math.min(to, revision), superseded);
+                from = to + 1;
+                if (superseded.bytes() < maxSetBytes() / 2) {
+                    width += Math.min(width, compacted - to);
+                }
+            }
+        }
+        hashRecords(from, revision, new RevisionSet());
+        return (int) crc.getValue();
+    }
+
+    private void hashRecords(long from, long to, RevisionSet superseded) {
+        if (from > to) {
+            return;
+        }
+        try (HistoryCursor cursor = txn.history().walk(from, 0, to)) {
             while (cursor.next() && !txn.isReplaced()) {
                 byte[] stored = cursor.stored();
                 RecordHeader record = RecordHeader.decode(stored, stored.length);
@@ -85,23 +118,27 @@ public final class KvHasher {
                 }
             }
         }
-        return (int) crc.getValue();
     }
 
-    /** @param upTo the last revision whose changes count */
-    private RevisionSet supersededBelowMark(long upTo) {
+    /** The records of a window that changes up to {@code upTo} supersede; null if the window must be narrowed. */
+    private @Nullable RevisionSet supersededIn(long from, long to, long upTo) {
         RevisionSet superseded = new RevisionSet();
-        if (compacted > 0) {
-            try (HistoryCursor cursor = txn.history().walk(0, 0, upTo)) {
-                while (cursor.next() && !txn.isReplaced()) {
-                    RecordHeader record = cursor.record();
-                    if (record.supersedes() && record.supersededMain() <= compacted) {
-                        superseded.add(record.supersededMain(), record.supersededSub());
+        try (HistoryCursor cursor = txn.history().walk(from, 0, upTo)) {
+            while (cursor.next() && !txn.isReplaced()) {
+                RecordHeader record = cursor.record();
+                if (record.supersedes() && record.supersededMain() >= from && record.supersededMain() <= to) {
+                    superseded.add(record.supersededMain(), record.supersededSub());
+                    if (from < to && superseded.bytes() > maxSetBytes()) {
+                        return null;
                     }
                 }
             }
         }
         return superseded;
+    }
+
+    private long maxSetBytes() {
+        return Math.max(MIN_SET_BYTES, txn.config().cacheBytes());
     }
 
     private long liveKeys() {

@@ -1,54 +1,37 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
-/**
- * A set of revisions without an object for each: open addressing over pairs of longs. Not
- * thread-safe.
- */
-final class RevisionSet {
-    /**
-     * No record has main revision 0, so it marks a free slot.
-     */
-    private long[] slots = new long[64];
+import io.metastore.storage.mvcc.Revision;
+import java.util.HashMap;
+import java.util.Map;
 
-    private int size;
+/** A set of revisions, as bitmaps of 64 neighbours each. Not thread-safe. */
+final class RevisionSet {
+    private static final int BITMAP_BYTES = 96;
+
+    /** Most transactions have fewer changes. Their bitmaps run along main revisions, and the others along subs. */
+    private static final int FEW_CHANGES = 8;
+
+    private final Map<Revision, Long> bitmaps = new HashMap<>();
 
     void add(long main, long sub) {
-        if (4 * size >= slots.length) {
-            grow();
-        }
-        int slot = find(main, sub);
-        if (slots[slot] == 0) {
-            slots[slot] = main;
-            slots[slot + 1] = sub;
-            size++;
-        }
+        bitmaps.merge(bitmapOf(main, sub), bitOf(main, sub), (a, b) -> a | b);
     }
 
     boolean contains(long main, long sub) {
-        return slots[find(main, sub)] != 0;
+        return (bitmaps.getOrDefault(bitmapOf(main, sub), 0L) & bitOf(main, sub)) != 0;
     }
 
-    int size() {
-        return size;
+    long bytes() {
+        return (long) BITMAP_BYTES * bitmaps.size();
     }
 
-    private int find(long main, long sub) {
-        long mixed = (main * 31 + sub) * 0x9E3779B97F4A7C15L;
-        int slot = (int) (mixed >>> 33) * 2 & (slots.length - 2);
-        while (slots[slot] != 0 && (slots[slot] != main || slots[slot + 1] != sub)) {
-            slot = (slot + 2) & (slots.length - 2);
-        }
-        return slot;
+    private static Revision bitmapOf(long main, long sub) {
+        return sub < FEW_CHANGES
+                ? new Revision(main / Long.SIZE, sub)
+                : new Revision(main, FEW_CHANGES + sub / Long.SIZE);
     }
 
-    private void grow() {
-        long[] old = slots;
-        slots = new long[2 * old.length];
-        size = 0;
-        for (int i = 0; i < old.length; i += 2) {
-            if (old[i] != 0) {
-                add(old[i], old[i + 1]);
-            }
-        }
+    private static long bitOf(long main, long sub) {
+        return 1L << ((sub < FEW_CHANGES ? main : sub) % Long.SIZE);
     }
 }

@@ -19,8 +19,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.LongSupplier;
@@ -69,6 +71,8 @@ public final class KeyCounts {
     private final Set<Block> oversized = new LinkedHashSet<>();
     private final Set<Block> undersized = new LinkedHashSet<>();
     private final Deque<Block> round = new ArrayDeque<>();
+    /** The net change per block of the staged chunks. Blocks keep their bounds until it is published. */
+    private Map<Block, LiveDelta> staged = new HashMap<>();
     /**
      * The number of leading {@link #undersized} blocks that were present when the compaction began.
      */
@@ -243,12 +247,13 @@ public final class KeyCounts {
      */
     public void publish(List<LiveDelta> deltas, int records, Runnable publication) {
         recordsSinceRound += records;
-        if (deltas.isEmpty()) {
+        if (deltas.isEmpty() && staged.isEmpty()) {
             publication.run();
             return;
         }
         long stamp = lock.writeLock();
         try {
+            publishStaged();
             for (LiveDelta delta : deltas) {
                 recent.add(delta);
                 add(delta);
@@ -257,6 +262,29 @@ public final class KeyCounts {
         } finally {
             lock.unlockWrite(stamp);
         }
+    }
+
+    /** Takes over the creations and deletions of a staged chunk. They count from the next {@link #publish} on. */
+    public void stage(List<LiveDelta> deltas) {
+        for (LiveDelta delta : deltas) {
+            Block block = blocks.blockOf(delta.key());
+            LiveDelta sum = staged.get(block);
+            staged.put(
+                    block, new LiveDelta(block.start, delta.revision(), delta.sign() + (sum == null ? 0 : sum.sign())));
+        }
+    }
+
+    private void publishStaged() {
+        if (staged.isEmpty()) {
+            return;
+        }
+        long newest = 0;
+        for (LiveDelta sum : staged.values()) {
+            add(sum);
+            newest = Math.max(newest, sum.revision());
+        }
+        staged = new HashMap<>();
+        recent = new RecentDeltas(RECENT, newest); // sums cannot be undone key by key
     }
 
     /** Splits blocks that have grown too large. The engine must hold exactly what is published. */
@@ -288,7 +316,7 @@ public final class KeyCounts {
     public void mergeSome(int most, long compacted) {
         long stamp = lock.writeLock();
         try {
-            for (int i = 0; i < most && mergeable > 0; i++, mergeable--) {
+            for (int i = 0; i < most && mergeable > 0 && staged.isEmpty(); i++, mergeable--) {
                 Block block = undersized.iterator().next();
                 undersized.remove(block);
                 if (block.changedAt > compacted) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecentDeltas {
     /** A key may be as long as a request. */
-    private static final long MAX_KEY_BYTES = 16 << 20;
+    private static final long MAX_KEY_BYTES = 4 << 20;
 
     private final @Nullable LiveDelta[] ring;
     private long added;

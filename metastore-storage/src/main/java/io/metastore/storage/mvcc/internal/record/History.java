@@ -74,6 +74,11 @@ public final class History {
         return new HistoryCursor(engine.cursor(Bucket.REV, key(fromMain, fromSub), to));
     }
 
+    /** The records in {@code [from, to)}. */
+    public HistoryCursor walk(Revision from, Revision to) {
+        return new HistoryCursor(engine.cursor(Bucket.REV, key(from.main(), from.sub()), key(to.main(), to.sub())));
+    }
+
     /** A version of {@code key} by its revision; null if compaction or a snapshot restore has removed it. */
     public @Nullable KeyVersion read(Key key, long main, long sub) {
         byte[] stored = engine.get(Bucket.REV, key(main, sub));

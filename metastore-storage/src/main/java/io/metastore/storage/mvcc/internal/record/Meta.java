@@ -28,7 +28,9 @@ public enum Meta {
      */
     SIZE("mvcc.size"),
     /** The revision up to which the stored counts need no correction. */
-    COUNTED("mvcc.counted");
+    COUNTED("mvcc.counted"),
+    /** Present while a large batch is partly written: the revision before it, and the number of its chunks. */
+    STAGED("mvcc.staged");
 
     @SuppressWarnings("ImmutableEnumChecker") // never handed out
     private final byte[] key;

@@ -35,7 +35,7 @@ public final class IndexCursor {
     /**
      * Prepares one read.
      *
-     * @param revision a published revision
+     * @param revision a published revision, or a staged one on the apply thread
      */
     public IndexCursor(ReadTxn txn, KeyRange range, boolean reverse, long revision, boolean mayWait) {
         this.txn = txn;
@@ -75,7 +75,9 @@ public final class IndexCursor {
         boolean afterEmptyPage = pagesRead > 0 && records.isEmpty();
         IndexPage page = afterEmptyPage ? null : index.find(range, reverse, revision, mayWait);
         if (page == null) {
-            range = txn.counts().skipEmpty(range, reverse, revision, mayWait);
+            if (revision <= txn.revision()) { // the counts do not include staged keys
+                range = txn.counts().skipEmpty(range, reverse, revision, mayWait);
+            }
             if (range.isEmpty()) {
                 remaining = null;
                 return false;

@@ -16,8 +16,11 @@ public final class PendingView implements HeadSource {
     private final ReadTxn txn;
     private final PendingKeys pending;
     private final long revision;
+    /** The newest revision with records in the engine. It is above the published one once a chunk is staged. */
+    private final long storedRevision;
 
-    public PendingView(ReadTxn txn, PendingKeys pending, long revision) {
+    public PendingView(ReadTxn txn, PendingKeys pending, long revision, long stagedRevision) {
+        this.storedRevision = Math.max(txn.revision(), stagedRevision);
         this.txn = txn;
         this.pending = pending;
         this.revision = revision;
@@ -40,13 +43,13 @@ public final class PendingView implements HeadSource {
     @Override
     public Heads heads(KeyRange range, boolean reverse) {
         Map<Key, PendingKeys.Version> overlay = reverse ? pending.in(range).descendingMap() : pending.in(range);
-        return new Merge(published().heads(range, reverse), overlay.values().iterator(), reverse);
+        return new Merge(stored().heads(range, reverse), overlay.values().iterator(), reverse);
     }
 
     /** Like {@link #heads}, for a caller that changes each key before it requests the next. */
     public Heads headsToChange(KeyRange range) {
         List<PendingKeys.Version> overlay = List.copyOf(pending.in(range).values());
-        return new Merge(published().heads(range, false), overlay.iterator(), false);
+        return new Merge(stored().heads(range, false), overlay.iterator(), false);
     }
 
     @Override
@@ -55,8 +58,11 @@ public final class PendingView implements HeadSource {
             return metadata(range.start()) == null ? 0 : 1;
         }
         long published = txn.revision();
-        if (revision < published) {
+        if (revision <= published) {
             return new PublishedView(txn, revision).count(range);
+        }
+        if (storedRevision > published) {
+            return scanCount(range); // the counts do not include staged keys
         }
         long count = new PublishedView(txn, published).count(range);
         for (Map.Entry<Key, PendingKeys.Version> entry : pending.in(range).entrySet()) {
@@ -70,7 +76,9 @@ public final class PendingView implements HeadSource {
     /** Keeps the value of a pending version, which is not in the history yet. */
     @Override
     public KeyVersion slim(KeyVersion head) {
-        return head.modRevision() <= txn.revision() ? head.slim(txn.history()) : head;
+        return head.modRevision() <= txn.revision() || pending.newest(head.key()) == null
+                ? head.slim(txn.history())
+                : head;
     }
 
     @Override
@@ -78,9 +86,17 @@ public final class PendingView implements HeadSource {
         txn.values().fill(heads, true);
     }
 
-    private PublishedView published() {
-        long current = txn.revision();
-        return new PublishedView(txn, Math.min(revision, current));
+    private long scanCount(KeyRange range) {
+        long count = 0;
+        Heads heads = heads(range, false);
+        while (heads.next() != null) {
+            count++;
+        }
+        return count;
+    }
+
+    private PublishedView stored() {
+        return new PublishedView(txn, Math.min(revision, storedRevision));
     }
 
     /** Merges published and pending keys in order. For a key in both, {@link #metadata} decides. */

@@ -32,6 +32,7 @@ public final class RangeChanges {
     private static final int MAX_COST = 1 << 19;
 
     private static final int SLICE_BYTES = 1 << 20;
+    private static final int MAX_SLICE_BYTES = 4 << 20;
     private static final int REVISION_BYTES = 36;
 
     private final ReadTxn txn;
@@ -84,6 +85,10 @@ public final class RangeChanges {
                         plan.revisions().size())) {
             if (bytes >= SLICE_BYTES && revision.main() != main) {
                 return revision.main();
+            }
+            if (bytes >= MAX_SLICE_BYTES) {
+                found.removeIf(change -> change.revision().main() == revision.main());
+                return main; // only a scan can read a revision in parts
             }
             main = revision.main();
             byte[] stored = txn.values().read(revision);

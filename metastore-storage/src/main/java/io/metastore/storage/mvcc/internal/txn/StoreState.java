@@ -34,6 +34,8 @@ public final class StoreState {
     private final History history;
     private final RecordCache cache;
     private final CurrentKeys keys;
+    private final Staging staging;
+    private final CommittedRows rows;
     private final SizeAccount size = new SizeAccount();
     private final ReentrantLock writeLock = new ReentrantLock();
 
@@ -54,6 +56,8 @@ public final class StoreState {
         this.history = new History(engine);
         this.cache = new RecordCache(config.cacheBytes(), config.spillBytes(), engine.directory(), history);
         this.keys = new CurrentKeys(engine, cache, history, config.maxWholeBytes());
+        this.staging = new Staging(engine, history, keys);
+        this.rows = new CommittedRows(engine);
         load();
     }
 
@@ -101,7 +105,25 @@ public final class StoreState {
         return compactedRevision;
     }
 
-    /** Apply thread: writes the batch and publishes it. */
+    public CommittedRows rows() {
+        return rows;
+    }
+
+    /** Apply thread: writes one chunk of a large batch without publishing it. */
+    public void stage(TrackedBatch chunk, PendingKeys pending, List<LiveDelta> deltas) {
+        writeLock.lock();
+        try {
+            rows.pin();
+            staging.prepare(chunk, currentRevision);
+            engine.write(chunk.target());
+            updateCaches(pending);
+            counts.stage(deltas);
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    /** Apply thread: writes the batch, and publishes it together with its staged chunks. */
     public void write(
             EngineBatch batch,
             PendingKeys pending,
@@ -115,9 +137,11 @@ public final class StoreState {
                 counts.store(batch, currentRevision);
                 size.writePending(batch);
             }
+            staging.finish(batch);
             if (batch.operations() > 0) {
                 engine.write(batch);
             }
+            rows.unpin();
             updateCaches(pending);
             size.publishPending();
             counts.publish(deltas, records, () -> {
@@ -159,6 +183,7 @@ public final class StoreState {
         epoch.incrementAndGet();
         try {
             counts.stopStoring(); // the counts describe the content that is being replaced
+            rows.unpin();
             engine.restore(checkpoint);
             keys.clearCache();
             load();
@@ -199,6 +224,7 @@ public final class StoreState {
     }
 
     public void close() {
+        rows.unpin();
         storeCounts();
         cache.close();
     }
@@ -220,6 +246,7 @@ public final class StoreState {
     }
 
     private void load() {
+        staging.rollBack();
         readCaches = ReadCaches.empty(keys, history, config.cacheBytes(), this::checkSettled);
         loadRevisions();
         counts = new KeyCounts(engine, keys, history, currentRevision);

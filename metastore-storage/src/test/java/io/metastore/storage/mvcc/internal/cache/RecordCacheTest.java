@@ -22,6 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -309,5 +310,19 @@ class RecordCacheTest {
         byte[] keyValue = KeyValues.encode(key, 1, revision, 1, ByteString.copyFromUtf8(value), 0);
         return KeyVersion.parse(
                 key, new RecordHeader(revision, 0, RecordHeader.Kind.UPDATE, 0, 0, 0, keyValue.length), keyValue, 0);
+    }
+
+    @Test
+    void indexOfSpilledRecordsIsBoundedAndKeepsNewRecords() {
+        try (RecordCache spilling = new RecordCache(64 << 10, 64 << 20, directory, history)) {
+            for (int i = 0; i < 100_000; i++) {
+                spilling.written(head("key" + i, i + 2, "v"));
+            }
+            assertThat(spilling.spilled()).isBetween(4000, 25_000);
+            assertThat(IntStream.range(96_000, 97_000)
+                            .filter(i -> spilling.get(Key.of("key" + i)) != null)
+                            .count())
+                    .isGreaterThan(300);
+        }
     }
 }

@@ -27,7 +27,7 @@ class SpillCorruptionTest {
         path = Files.createFile(directory.resolve("spill"));
         file = new SpillFile(
                 FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE), SpillRegion.MIN_BYTES);
-        region = new SpillRegion(file, 0, SpillRegion.MIN_BYTES);
+        region = new SpillRegion(file, 0, SpillRegion.MIN_BYTES, Long.MAX_VALUE);
     }
 
     @AfterEach

@@ -1,0 +1,130 @@
+package io.metastore.storage.mvcc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.Cursor;
+import io.metastore.storage.engine.EngineException;
+import io.metastore.storage.engine.EngineReader;
+import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.internal.FormatRecord;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(120)
+class StagedBatchTest {
+    private static final int KEYS = 2000;
+
+    private final InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
+    private final StoreFixture store = new StoreFixture(engine);
+
+    private static void putAll(WriteTxn txn, String prefix) {
+        for (int i = 0; i < KEYS; i++) {
+            txn.put(Key.of(prefix + i), ByteString.copyFromUtf8("v"), 0);
+        }
+    }
+
+    private static void replaceAll(WriteTxn txn) {
+        txn.limitChunks(100_000);
+        txn.batch().put(Bucket.ALARM, new byte[] {1}, new byte[] {2});
+        assertThat(txn.deleteRange(KeyRange.ALL, null)).isEqualTo(KEYS);
+        txn.batch().put(Bucket.ALARM, new byte[] {1}, new byte[] {3});
+        putAll(txn, "b");
+        putAll(txn, "c");
+        assertThat(txn.range(RangeQuery.of(KeyRange.ALL, 0)).count()).isEqualTo(2 * KEYS);
+    }
+
+    private static List<String> rows(EngineReader reader) {
+        List<String> rows = new ArrayList<>();
+        for (Bucket bucket : Bucket.values()) {
+            try (Cursor cursor = reader.cursor(bucket, null, null)) {
+                while (cursor.next()) {
+                    rows.add(bucket + HexFormat.of().formatHex(cursor.key()) + "="
+                            + HexFormat.of().formatHex(cursor.value()));
+                }
+            }
+        }
+        return rows;
+    }
+
+    @Test
+    void readersSeeNothingOfABatchBeforeItIsPublished() {
+        store.apply(txn -> putAll(txn, "a"));
+        List<String> rows = rows(engine);
+        int hash = store.mvcc.hash();
+        byte[] all = store.mvcc.range(RangeQuery.of(KeyRange.ALL, 0)).body().toByteArray();
+        AtomicInteger writes = new AtomicInteger();
+        engine.afterWrite = () -> {
+            writes.incrementAndGet();
+            assertThat(store.mvcc.liveKeys()).isEqualTo(KEYS);
+            assertThat(store.mvcc.hash()).isEqualTo(hash);
+            assertThat(store.mvcc.range(RangeQuery.of(KeyRange.ALL, 0)).body().toByteArray())
+                    .isEqualTo(all);
+            try (EngineSnapshot snapshot = store.mvcc.snapshot()) {
+                assertThat(rows(snapshot)).isEqualTo(rows);
+            }
+        };
+
+        List<Change> changes = store.apply(StagedBatchTest::replaceAll);
+
+        assertThat(writes).hasValueGreaterThan(20);
+        assertThat(changes.stream().map(change -> change.revision().sub()).toList())
+                .isEqualTo(LongStream.range(0, 3 * KEYS).boxed().toList());
+        assertThat(store.mvcc.count(KeyRange.ALL, 2)).isEqualTo(KEYS);
+        assertThat(store.mvcc.liveKeys()).isEqualTo(2 * KEYS);
+        store.reopenAfterCrash();
+        assertThat(store.mvcc.liveKeys()).isEqualTo(2 * KEYS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 20})
+    void rollbackRestoresEveryRowEvenIfItIsInterrupted(int writesBeforeCrash) {
+        store.apply(txn -> putAll(txn, "a"));
+        List<String> rows = rows(engine);
+        replaceAll(store.mvcc.writer());
+        assertThat(ByteBuffer.wrap(engine.get(Bucket.META, FormatRecord.key())).getInt())
+                .as("a version that releases without rollback refuse")
+                .isGreaterThan(2);
+
+        AtomicInteger writes = new AtomicInteger();
+        engine.afterWrite = () -> {
+            if (writes.incrementAndGet() == writesBeforeCrash) {
+                throw new EngineException("crash");
+            }
+        };
+        assertThatThrownBy(store::reopenAfterCrash).hasMessage("crash");
+        store.reopenAfterCrash();
+
+        assertThat(rows(engine)).isEqualTo(rows);
+    }
+
+    @Test
+    void hashOfManySupersededRecordsDoesNotDependOnMemory() {
+        for (int i = 0; i < 2000; i++) {
+            String prefix = i + "/";
+            store.apply(txn -> {
+                for (int k = 0; k < 10; k++) {
+                    txn.put(Key.of(k + prefix), ByteString.EMPTY, 0);
+                }
+            });
+        }
+        store.compact(store.mvcc.currentRevision());
+        store.deleteRange("2", "9");
+        String inOnePass = store.hash(0);
+
+        store.reopen(StoreFixture.CONFIG.withCache(0, 0));
+
+        assertThat(store.hash(0)).isEqualTo(inOnePass);
+    }
+}

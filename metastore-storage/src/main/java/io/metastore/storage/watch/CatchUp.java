@@ -3,6 +3,7 @@ package io.metastore.storage.watch;
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.Revision;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,8 +15,6 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -27,9 +26,11 @@ import org.jspecify.annotations.Nullable;
  * watchers share scans of the full history, oldest cursor first. Events go to the watcher's lane, which moves the cursor
  * and requests another slice if needed.
  */
-final class CatchUp implements Runnable {
+final class CatchUp  {
     private static final int MAX_SLICE_REVISIONS = 1_000;
     private static final long SLICE_BYTES = 1 << 20;
+    /** A revision that is larger than this many responses is left to a {@link Survey}. */
+private static final long MAX_SLICE_REPLIES = 4;
     /** Bounds the slices that lanes have not taken yet. */
     private static final long MAX_IN_FLIGHT_BYTES = 16 << 20;
     /** Bounds events times interested watchers, so that the matches of a slice fit the heap. */
@@ -42,14 +43,14 @@ final class CatchUp implements Runnable {
     /** Identifies watchers that receive the same events. */
     private record Wanted(Interest interest, long from) {}
 
-    private final WatchHub hub;
+    
     private final WatchHistory history;
     private final int maxReplyBytes;
-    private final Executor executor;
+    private final Stepper stepper;
 
     // any thread
     private final Queue<Request> incoming = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean scheduled = new AtomicBoolean();
+    
     private final AtomicLong inFlightBytes = new AtomicLong();
 
     // catch-up thread only
@@ -58,15 +59,16 @@ final class CatchUp implements Runnable {
     private final ArrayDeque<List<Request>> searches = new ArrayDeque<>();
 
     private final List<Request> toScan = new ArrayList<>();
-    private int rangesInRound;
+    private final ArrayDeque<Survey> surveys = new ArrayDeque<>();
+private int rangesInRound;
     private int sliceRevisions = MAX_SLICE_REVISIONS;
     private long matches;
 
     CatchUp(WatchHub hub, WatchHistory history, WatchConfig config, Executor executor) {
-        this.hub = hub;
+        
         this.history = history;
         this.maxReplyBytes = config.maxReplyBytes();
-        this.executor = executor;
+        this.stepper = new Stepper(hub, executor, this::step);
     }
 
     /**
@@ -74,30 +76,19 @@ final class CatchUp implements Runnable {
      */
     void request(Watcher watcher, Lane lane) {
         incoming.add(new Request(watcher, lane, watcher.interest(), watcher.next()));
-        schedule();
+        stepper.schedule();
     }
 
-    private void schedule() {
-        if (scheduled.compareAndSet(false, true)) {
-            try {
-                executor.execute(this);
-            } catch (RejectedExecutionException stopped) {
-                // The member is closing.
-            }
-        }
-    }
 
-    @Override
-    public void run() {
-        scheduled.set(false);
-        if (!hub.isOpen() || inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
-            return; // a lane that takes its slice schedules again
-        }
-        hub.guard(this::serveOneSlice);
-        if (!round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty()) {
-            schedule();
-        }
-    }
+
+private boolean step() {
+if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
+return false; // a lane that takes its slice schedules again
+}
+serveOneSlice();
+if (!surveys.isEmpty() && surveys.getFirst().step(history, maxReplyBytes)) { surveys.removeFirst(); }
+return !round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty() || !surveys.isEmpty();
+}
 
     private void serveOneSlice() {
         if (round.isEmpty() && searches.isEmpty()) {
@@ -118,6 +109,7 @@ final class CatchUp implements Runnable {
         }
         try {
             Slice slice = read(oldest.from());
+if (slice == null) { survey(oldest.from()); return; }
             List<Request> requests = takeBelow(slice.next());
             Map<Wanted, List<WatchEvent>> found = find(slice, requests);
             while (found == null) {
@@ -130,7 +122,13 @@ final class CatchUp implements Runnable {
         }
     }
 
-    private void beginRound() {
+    private void survey(long revision) {
+Survey survey = surveys.stream().filter(waiting -> waiting.isOpenFor(revision)).findAny().orElse(null);
+if (survey == null) { survey = new Survey(revision); surveys.add(survey); }
+for (Request request : takeBelow(revision + 1)) { survey.add(request.watcher(), request.lane()); }
+}
+
+private void beginRound() {
         Map<KeyRange, List<Request>> byRange = new LinkedHashMap<>();
         for (Request request = incoming.poll(); request != null; request = incoming.poll()) {
             if (request.watcher().shouldSearchByKey()) {
@@ -230,7 +228,7 @@ final class CatchUp implements Runnable {
         lane.deliver(deliveries, () -> {
             long before = inFlightBytes.getAndAdd(-size);
             if (before > MAX_IN_FLIGHT_BYTES) {
-                schedule();
+                stepper.schedule();
             }
         });
     }
@@ -265,15 +263,19 @@ final class CatchUp implements Runnable {
     /** Some whole revisions of history. */
     private record Slice(List<WatchEvent> events, long next) {}
 
-    private Slice read(long from) throws CompactedException {
+    /** Returns null if the first revision is too large for a slice. */
+private @Nullable Slice read(long from) throws CompactedException {
         long to = history.currentRevision();
         if (from > to) {
             return new Slice(List.of(), from);
         }
         List<WatchEvent> events = new ArrayList<>();
-        long next = history.changes(from, to, sliceRevisions, change -> events.add(new WatchEvent(change)));
-        adapt(events, next - from);
-        return new Slice(events, next);
+        Revision next = history.changesBetween(new Revision(from, 0), new Revision(to + 1, 0), sliceRevisions, MAX_SLICE_REPLIES * maxReplyBytes, (change, previousBytes) -> events.add(new WatchEvent(change)));
+if (next.sub() > 0) {
+return next.main() == from ? null : new Slice(List.of(), next.main());
+}
+adapt(events, next.main() - from);
+return new Slice(events, next.main());
     }
 
     /** Sizes the next slice from the bytes per revision of this one. */

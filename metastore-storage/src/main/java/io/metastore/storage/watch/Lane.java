@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * the lane's tasks, so no locks are needed and watcher state changes are ordered with the batches.
  * <p>{@code revision} is the last revision processed. A synced watcher has received everything up
  * to it, or starts later. A batch that does not start there indicates a gap, caused by inbox
- * overflow or a snapshot install. Every watcher that may be affected then catches up from history.
+ * overflow, a large batch or a snapshot install. Every watcher that may be affected then catches up from history.
  */
 final class Lane implements Runnable {
     private static final int MAX_BATCHES_PER_TURN = 64;
@@ -88,14 +88,15 @@ final class Lane implements Runnable {
      * Called by the catch-up thread.
      * @param taken runs when the lane has processed or discarded the deliveries
      */
-    void deliver(List<Delivery> deliveries, Runnable taken) {
-        boolean accepted = execute(() -> {
-            taken.run();
-            if (hub.isOpen()) {
-                hub.guard(() -> take(deliveries));
-            }
-        });
-        if (!accepted) {
+    void deliver(List<Delivery> deliveries, Runnable taken) { submit(() -> take(deliveries), taken); }
+
+    /** Like {@link #deliver}, for any result of the catch-up thread. */
+void submit(Runnable work, Runnable taken) {
+boolean accepted = execute(() -> {
+if (hub.isOpen()) { hub.guard(() -> { work.run(); flush(); }); }
+taken.run();
+});
+if (!accepted) {
             taken.run();
         }
     }
@@ -295,7 +296,6 @@ final class Lane implements Runnable {
             }
         }
         hub.eventsTold(told);
-        flush();
     }
 
     // ---- watchers

@@ -4,7 +4,9 @@ import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.Revision;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,4 +39,13 @@ record StoreHistory(MvccStore store) implements WatchHistory {
     public long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
         return store.changesIn(range, fromRevision, sharers, visitor);
     }
+
+@Override
+public Revision changesBetween(Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor) throws CompactedException {
+return store.changesBetween(from, to, maxRevisions, maxBytes, visitor);
+}
+
+    /** Half the limit of a read, which may be built at the same time. */
+@Override
+public long maxResponseBytes() { return store.config().maxReadBytes() / 2; }
 }

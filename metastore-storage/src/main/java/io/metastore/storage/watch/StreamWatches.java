@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.metastore.api.WatchCancelReason;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.Revision;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +24,10 @@ public final class StreamWatches {
      */
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
-    private final WatchHub hub;
+    /** Holds the place of the next transfer in the outbox. Never sent. */
+private static final WatchReply TRANSFER = WatchReply.progress(WatchReply.NO_WATCH_ID, 0);
+
+private final WatchHub hub;
     private final Lane lane;
     private final WatchSubscriber subscriber;
     private final WatchGuard guard;
@@ -35,7 +39,9 @@ public final class StreamWatches {
     private List<Watcher> waiting = new ArrayList<>();
     // Watchers due for a progress notification, which is sent as the client reads.
     private final Queue<Watcher> quiet = new ArrayDeque<>();
-    private long nextId;
+    private final Queue<Transfer> queuedTransfers = new ArrayDeque<>(0);
+private @Nullable Transfer transfer;
+private long nextId;
     private int unsynced;
     private int progressRequests;
     private long progressRevision;
@@ -145,7 +151,7 @@ public final class StreamWatches {
             return;
         }
         end(watcher);
-        answer(WatchReply.canceled(watchId, history.currentRevision()));
+        sendLast(watcher, WatchReply.canceled(watchId, history.currentRevision()));
         lane.flush();
     }
 
@@ -162,7 +168,7 @@ public final class StreamWatches {
             if (reason != null) {
                 watchers.remove(watcher.id());
                 end(watcher);
-                answer(WatchReply.withdrawn(watcher.id(), reason, history.currentRevision()));
+                sendLast(watcher, WatchReply.withdrawn(watcher.id(), reason, history.currentRevision()));
             }
         }
         lane.flush();
@@ -262,11 +268,17 @@ public final class StreamWatches {
         watchers.clear();
         waiting.clear();
         quiet.clear();
+queuedTransfers.clear();
         hub.eventsTaken(outbox.clear());
         hub.closed(lane);
     }
 
-    private void end(Watcher watcher) {
+    /** A watch's final response directly follows its fragments, so that the client discards them. */
+private void sendLast(Watcher watcher, WatchReply reply) {
+if (transfer != null && transfer.watcher() == watcher && transfer.cancelWith(reply)) { touch(); } else { answer(reply); }
+}
+
+private void end(Watcher watcher) {
         lane.leave(watcher);
         watcher.moveTo(Watcher.State.CLOSED);
         subscriber.releaseWatch(watcher.interest().range());
@@ -281,7 +293,7 @@ public final class StreamWatches {
     }
 
     boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
-        if (outbox.wouldOverdraw(block) && !(subscriber.isReady() && subscriber.reserve(block.bytes()))) {
+        if (outbox.wouldOverdraw(block) && !(transfer == null && subscriber.isReady() && subscriber.reserve(block.bytes()))) {
             return false; // read again after the next drain
         }
         if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
@@ -292,7 +304,13 @@ public final class StreamWatches {
         return true;
     }
 
-    boolean hasRoomFor(Watcher watcher) {
+    /** Queues the watcher's events in {@code [start, end)}, which lie in one large revision. */
+void queueTransfer(Watcher watcher, Revision start, Revision end, long bytes) {
+queuedTransfers.add(new Transfer(hub, lane, subscriber, watcher, start, end, bytes));
+answer(TRANSFER);
+}
+
+boolean hasRoomFor(Watcher watcher) {
         return outbox.hasRoomFor(watcher);
     }
 
@@ -327,7 +345,7 @@ public final class StreamWatches {
         touch();
     }
 
-    private void touch() {
+    void touch() {
         if (!isTouched) {
             isTouched = true;
             lane.touched(this);
@@ -347,7 +365,7 @@ public final class StreamWatches {
     public void drain() {
         if (!closed) {
             writeWhileReady();
-            if (outbox.isEmpty() && !waiting.isEmpty() && subscriber.isReady()) {
+            if (transfer == null && outbox.isEmpty() && !waiting.isEmpty() && subscriber.isReady()) {
                 letWaitingGoOn();
             }
             lane.flush();
@@ -361,8 +379,15 @@ public final class StreamWatches {
         boolean written = false;
         long events = 0;
         try {
-            while (subscriber.isReady() && subscriber.reserve(outbox.nextEventBytes())) {
-                WatchReply reply = outbox.poll();
+            while (subscriber.isReady()) {
+if (transfer != null) {
+if (!transfer.advance()) { break; }
+transfer = null;
+written = true;
+continue;
+}
+WatchReply reply = subscriber.reserve(outbox.nextEventBytes()) ? outbox.poll() : null;
+if (reply == TRANSFER) { transfer = queuedTransfers.remove(); continue; }
                 if (reply == null) {
                     break;
                 }

@@ -4,7 +4,10 @@ import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.CompactedException;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.ResponseBody;
+import io.metastore.storage.mvcc.Revision;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,4 +42,12 @@ public interface WatchHistory {
     default long changesIn(KeyRange range, long fromRevision, int sharers, Consumer<Change> visitor) {
         return fromRevision;
     }
+
+    /** See {@link MvccStore#changesBetween}. By default revisions are read whole, whatever their size. */
+default Revision changesBetween(Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor) throws CompactedException {
+return new Revision(changes(from.main(), to.main() - 1, maxRevisions, change -> visitor.accept(change, 0)), 0);
+}
+
+    /** The memory for a large revision that a watcher wants in one response. */
+default long maxResponseBytes() { return ResponseBody.MAX_BYTES; }
 }

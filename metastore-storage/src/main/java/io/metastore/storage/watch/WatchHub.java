@@ -2,6 +2,7 @@ package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.StoredChanges;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each stream has a bounded outbox. If it rejects events, the watcher leaves the index with its
  * cursor at the first rejected revision, and catches up once the client has read the backlog. A
  * slow client therefore blocks nobody, loses no events and uses bounded memory.
+ * <p>A revision that is too large for a slice is never held whole. A {@link Survey} finds the watchers that it concerns,
+ * and each of them receives it through a {@link Transfer}.
  * <p>Each event is encoded once. Watchers on one lane with equal range, filters and prev_kv share a
  * batch's event block, and need only one small allocation each.
  * <p>Only the lane table is locked. Call {@code published}, {@code compacted} and {@code reset} on
@@ -41,6 +44,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     private final WatchConfig config;
     private final Consumer<Throwable> fatal;
     private final CatchUp catchUp;
+private final TransferReader transfers;
     private final HeldBytes held;
     private final @Nullable ExecutorService ownThread;
 
@@ -83,7 +87,8 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         this.config = config;
         this.fatal = fatal;
         this.catchUp = new CatchUp(this, history, config, catchUp);
-        this.held = new HeldBytes(config.maxHeldBytes());
+        this.transfers = new TransferReader(this, history, config.maxReplyBytes(), catchUp);
+this.held = new HeldBytes(config.maxHeldBytes());
         this.ownThread = ownThread;
         this.published = history.currentRevision();
     }
@@ -107,7 +112,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         long from = published;
         published = revision;
         if (!lanes.isEmpty()) {
-            Batch batch = Batch.of(from, revision, changes);
+            Batch batch = changes instanceof StoredChanges ? Batch.gap(revision) : Batch.of(from, revision, changes);
             for (Lane lane : lanes) {
                 lane.post(batch);
             }
@@ -163,7 +168,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         });
     }
 
-    CatchUp catchUp() {
+    TransferReader transfers() { return transfers; }
+
+CatchUp catchUp() {
         return catchUp;
     }
 

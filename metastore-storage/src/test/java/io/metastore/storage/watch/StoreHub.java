@@ -10,18 +10,20 @@ import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.WriteTxn;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 
 /** A hub over a real store; the test is the apply thread. */
 final class StoreHub implements AutoCloseable {
-    final MvccStore store = MvccStore.open(new MemoryEngine(), MvccConfig.DEFAULT);
+    final MvccStore store;
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();
     final WatchHub hub;
 
-    StoreHub(WatchConfig config, Executor catchUp) {
+    StoreHub(WatchConfig config, Executor catchUp) { this(MvccConfig.DEFAULT, config, catchUp); }
+
+StoreHub(MvccConfig storeConfig, WatchConfig config, Executor catchUp) {
+store = MvccStore.open(new MemoryEngine(), storeConfig);
         store.compactor().start();
         hub = new WatchHub(WatchHistory.of(store), config, catchUp, fatal::add);
     }
@@ -46,7 +48,7 @@ final class StoreHub implements AutoCloseable {
             }
         }
         writer.end();
-        return new ArrayList<>(writer.commit());
+        return writer.commit();
     }
 
     /** Compacts and erases. */

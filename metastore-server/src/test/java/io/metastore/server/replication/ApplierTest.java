@@ -107,7 +107,8 @@ class ApplierTest {
                     entry(3, small, Runnable::run, outcome -> {}),
                     entry(4, large, Runnable::run, outcome -> {})));
 
-            assertThat(written).containsExactly(2, 2);
+            // The third entry is large too: its event has the previous value.
+            assertThat(written).containsExactly(2, 1, 1);
             assertThat(state.appliedIndex()).isEqualTo(4);
         }
     }

@@ -276,7 +276,7 @@ public final class WriteTxn implements ReadView {
         compactions.add(
                 new Erasure.Job(compactMark, revision, toHash <= store.config().hashedRecords()));
         compactMark = revision;
-        Meta.SCHEDULED_COMPACTION.put(batch, revision);
+        Meta.SCHEDULED_COMPACTION.put(otherRows, revision);
     }
 
     /**

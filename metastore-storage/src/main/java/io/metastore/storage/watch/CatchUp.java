@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * watchers share scans of the full history, oldest cursor first. Events go to the watcher's lane, which moves the cursor
  * and requests another slice if needed.
  */
-final class CatchUp  {
+final class CatchUp {
     private static final int MAX_SLICE_REVISIONS = 1_000;
     private static final long SLICE_BYTES = 1 << 20;
     /** A revision that is larger than this many responses is left to a {@link Survey}. */
-private static final long MAX_SLICE_REPLIES = 4;
+    private static final long MAX_SLICE_REPLIES = 4;
     /** Bounds the slices that lanes have not taken yet. */
     private static final long MAX_IN_FLIGHT_BYTES = 16 << 20;
     /** Bounds events times interested watchers, so that the matches of a slice fit the heap. */
@@ -43,14 +43,13 @@ private static final long MAX_SLICE_REPLIES = 4;
     /** Identifies watchers that receive the same events. */
     private record Wanted(Interest interest, long from) {}
 
-    
     private final WatchHistory history;
     private final int maxReplyBytes;
     private final Stepper stepper;
 
     // any thread
     private final Queue<Request> incoming = new ConcurrentLinkedQueue<>();
-    
+
     private final AtomicLong inFlightBytes = new AtomicLong();
 
     // catch-up thread only
@@ -60,12 +59,12 @@ private static final long MAX_SLICE_REPLIES = 4;
 
     private final List<Request> toScan = new ArrayList<>();
     private final ArrayDeque<Survey> surveys = new ArrayDeque<>();
-private int rangesInRound;
+    private int rangesInRound;
     private int sliceRevisions = MAX_SLICE_REVISIONS;
     private long matches;
 
     CatchUp(WatchHub hub, WatchHistory history, WatchConfig config, Executor executor) {
-        
+
         this.history = history;
         this.maxReplyBytes = config.maxReplyBytes();
         this.stepper = new Stepper(hub, executor, this::step);
@@ -79,16 +78,16 @@ private int rangesInRound;
         stepper.schedule();
     }
 
-
-
-private boolean step() {
-if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
-return false; // a lane that takes its slice schedules again
-}
-serveOneSlice();
-if (!surveys.isEmpty() && surveys.getFirst().step(history, maxReplyBytes)) { surveys.removeFirst(); }
-return !round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty() || !surveys.isEmpty();
-}
+    private boolean step() {
+        if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
+            return false; // a lane that takes its slice schedules again
+        }
+        serveOneSlice();
+        if (!surveys.isEmpty() && surveys.getFirst().step(history, maxReplyBytes)) {
+            surveys.removeFirst();
+        }
+        return !round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty() || !surveys.isEmpty();
+    }
 
     private void serveOneSlice() {
         if (round.isEmpty() && searches.isEmpty()) {
@@ -109,7 +108,10 @@ return !round.isEmpty() || !searches.isEmpty() || !incoming.isEmpty() || !survey
         }
         try {
             Slice slice = read(oldest.from());
-if (slice == null) { survey(oldest.from()); return; }
+            if (slice == null) {
+                survey(oldest.from());
+                return;
+            }
             List<Request> requests = takeBelow(slice.next());
             Map<Wanted, List<WatchEvent>> found = find(slice, requests);
             while (found == null) {
@@ -123,12 +125,20 @@ if (slice == null) { survey(oldest.from()); return; }
     }
 
     private void survey(long revision) {
-Survey survey = surveys.stream().filter(waiting -> waiting.isOpenFor(revision)).findAny().orElse(null);
-if (survey == null) { survey = new Survey(revision); surveys.add(survey); }
-for (Request request : takeBelow(revision + 1)) { survey.add(request.watcher(), request.lane()); }
-}
+        Survey survey = surveys.stream()
+                .filter(waiting -> waiting.isOpenFor(revision))
+                .findAny()
+                .orElse(null);
+        if (survey == null) {
+            survey = new Survey(revision);
+            surveys.add(survey);
+        }
+        for (Request request : takeBelow(revision + 1)) {
+            survey.add(request.watcher(), request.lane());
+        }
+    }
 
-private void beginRound() {
+    private void beginRound() {
         Map<KeyRange, List<Request>> byRange = new LinkedHashMap<>();
         for (Request request = incoming.poll(); request != null; request = incoming.poll()) {
             if (request.watcher().shouldSearchByKey()) {
@@ -264,18 +274,23 @@ private void beginRound() {
     private record Slice(List<WatchEvent> events, long next) {}
 
     /** Returns null if the first revision is too large for a slice. */
-private @Nullable Slice read(long from) throws CompactedException {
+    private @Nullable Slice read(long from) throws CompactedException {
         long to = history.currentRevision();
         if (from > to) {
             return new Slice(List.of(), from);
         }
         List<WatchEvent> events = new ArrayList<>();
-        Revision next = history.changesBetween(new Revision(from, 0), new Revision(to + 1, 0), sliceRevisions, MAX_SLICE_REPLIES * maxReplyBytes, (change, previousBytes) -> events.add(new WatchEvent(change)));
-if (next.sub() > 0) {
-return next.main() == from ? null : new Slice(List.of(), next.main());
-}
-adapt(events, next.main() - from);
-return new Slice(events, next.main());
+        Revision next = history.changesBetween(
+                new Revision(from, 0),
+                new Revision(to + 1, 0),
+                sliceRevisions,
+                MAX_SLICE_REPLIES * maxReplyBytes,
+                (change, previousBytes) -> events.add(new WatchEvent(change)));
+        if (next.sub() > 0) {
+            return next.main() == from ? null : new Slice(List.of(), next.main());
+        }
+        adapt(events, next.main() - from);
+        return new Slice(events, next.main());
     }
 
     /** Sizes the next slice from the bytes per revision of this one. */

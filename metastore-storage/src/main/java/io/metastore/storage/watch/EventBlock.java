@@ -90,12 +90,12 @@ final class EventBlock {
     }
 
     /** Encoded events of one revision, possibly not all of them, for a single watcher. */
-static EventBlock ofRevision(long revision, List<byte[]> events) {
-int bytes = events.stream().mapToInt(event -> event.length).sum();
-return new EventBlock(revision, revision, events.toArray(new byte[0][]), bytes, false);
-}
+    static EventBlock ofRevision(long revision, List<byte[]> events) {
+        int bytes = events.stream().mapToInt(event -> event.length).sum();
+        return new EventBlock(revision, revision, events.toArray(new byte[0][]), bytes, false);
+    }
 
-private static EventBlock of(List<WatchEvent> events, byte[][] encoded, int readers) {
+    private static EventBlock of(List<WatchEvent> events, byte[][] encoded, int readers) {
         int bytes = 0;
         for (byte[] event : encoded) {
             bytes += event.length;

@@ -88,15 +88,22 @@ final class Lane implements Runnable {
      * Called by the catch-up thread.
      * @param taken runs when the lane has processed or discarded the deliveries
      */
-    void deliver(List<Delivery> deliveries, Runnable taken) { submit(() -> take(deliveries), taken); }
+    void deliver(List<Delivery> deliveries, Runnable taken) {
+        submit(() -> take(deliveries), taken);
+    }
 
     /** Like {@link #deliver}, for any result of the catch-up thread. */
-void submit(Runnable work, Runnable taken) {
-boolean accepted = execute(() -> {
-if (hub.isOpen()) { hub.guard(() -> { work.run(); flush(); }); }
-taken.run();
-});
-if (!accepted) {
+    void submit(Runnable work, Runnable taken) {
+        boolean accepted = execute(() -> {
+            if (hub.isOpen()) {
+                hub.guard(() -> {
+                    work.run();
+                    flush();
+                });
+            }
+            taken.run();
+        });
+        if (!accepted) {
             taken.run();
         }
     }

@@ -13,7 +13,11 @@ final class Stepper {
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
     /** @param step returns whether to run again without another {@link #schedule} */
-    Stepper(WatchHub hub, Executor executor, BooleanSupplier step) { this.hub = hub; this.executor = executor; this.step = step; }
+    Stepper(WatchHub hub, Executor executor, BooleanSupplier step) {
+        this.hub = hub;
+        this.executor = executor;
+        this.step = step;
+    }
 
     void schedule() {
         if (scheduled.compareAndSet(false, true)) {
@@ -27,6 +31,8 @@ final class Stepper {
 
     private void run() {
         scheduled.set(false);
-        if (hub.isOpen() && step.getAsBoolean()) { schedule(); }
+        if (hub.isOpen() && step.getAsBoolean()) {
+            schedule();
+        }
     }
 }

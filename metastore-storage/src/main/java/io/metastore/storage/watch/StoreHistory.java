@@ -40,12 +40,16 @@ record StoreHistory(MvccStore store) implements WatchHistory {
         return store.changesIn(range, fromRevision, sharers, visitor);
     }
 
-@Override
-public Revision changesBetween(Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor) throws CompactedException {
-return store.changesBetween(from, to, maxRevisions, maxBytes, visitor);
-}
+    @Override
+    public Revision changesBetween(
+            Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor)
+            throws CompactedException {
+        return store.changesBetween(from, to, maxRevisions, maxBytes, visitor);
+    }
 
     /** Half the limit of a read, which may be built at the same time. */
-@Override
-public long maxResponseBytes() { return store.config().maxReadBytes() / 2; }
+    @Override
+    public long maxResponseBytes() {
+        return store.config().maxReadBytes() / 2;
+    }
 }

@@ -25,9 +25,9 @@ public final class StreamWatches {
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
     /** Holds the place of the next transfer in the outbox. Never sent. */
-private static final WatchReply TRANSFER = WatchReply.progress(WatchReply.NO_WATCH_ID, 0);
+    private static final WatchReply TRANSFER = WatchReply.progress(WatchReply.NO_WATCH_ID, 0);
 
-private final WatchHub hub;
+    private final WatchHub hub;
     private final Lane lane;
     private final WatchSubscriber subscriber;
     private final WatchGuard guard;
@@ -40,8 +40,8 @@ private final WatchHub hub;
     // Watchers due for a progress notification, which is sent as the client reads.
     private final Queue<Watcher> quiet = new ArrayDeque<>();
     private final Queue<Transfer> queuedTransfers = new ArrayDeque<>(0);
-private @Nullable Transfer transfer;
-private long nextId;
+    private @Nullable Transfer transfer;
+    private long nextId;
     private int unsynced;
     private int progressRequests;
     private long progressRevision;
@@ -268,17 +268,21 @@ private long nextId;
         watchers.clear();
         waiting.clear();
         quiet.clear();
-queuedTransfers.clear();
+        queuedTransfers.clear();
         hub.eventsTaken(outbox.clear());
         hub.closed(lane);
     }
 
     /** A watch's final response directly follows its fragments, so that the client discards them. */
-private void sendLast(Watcher watcher, WatchReply reply) {
-if (transfer != null && transfer.watcher() == watcher && transfer.cancelWith(reply)) { touch(); } else { answer(reply); }
-}
+    private void sendLast(Watcher watcher, WatchReply reply) {
+        if (transfer != null && transfer.watcher() == watcher && transfer.cancelWith(reply)) {
+            touch();
+        } else {
+            answer(reply);
+        }
+    }
 
-private void end(Watcher watcher) {
+    private void end(Watcher watcher) {
         lane.leave(watcher);
         watcher.moveTo(Watcher.State.CLOSED);
         subscriber.releaseWatch(watcher.interest().range());
@@ -293,7 +297,8 @@ private void end(Watcher watcher) {
     }
 
     boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
-        if (outbox.wouldOverdraw(block) && !(transfer == null && subscriber.isReady() && subscriber.reserve(block.bytes()))) {
+        if (outbox.wouldOverdraw(block)
+                && !(transfer == null && subscriber.isReady() && subscriber.reserve(block.bytes()))) {
             return false; // read again after the next drain
         }
         if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
@@ -305,12 +310,12 @@ private void end(Watcher watcher) {
     }
 
     /** Queues the watcher's events in {@code [start, end)}, which lie in one large revision. */
-void queueTransfer(Watcher watcher, Revision start, Revision end, long bytes) {
-queuedTransfers.add(new Transfer(hub, lane, subscriber, watcher, start, end, bytes));
-answer(TRANSFER);
-}
+    void queueTransfer(Watcher watcher, Revision start, Revision end, long bytes) {
+        queuedTransfers.add(new Transfer(hub, lane, subscriber, watcher, start, end, bytes));
+        answer(TRANSFER);
+    }
 
-boolean hasRoomFor(Watcher watcher) {
+    boolean hasRoomFor(Watcher watcher) {
         return outbox.hasRoomFor(watcher);
     }
 
@@ -380,14 +385,19 @@ boolean hasRoomFor(Watcher watcher) {
         long events = 0;
         try {
             while (subscriber.isReady()) {
-if (transfer != null) {
-if (!transfer.advance()) { break; }
-transfer = null;
-written = true;
-continue;
-}
-WatchReply reply = subscriber.reserve(outbox.nextEventBytes()) ? outbox.poll() : null;
-if (reply == TRANSFER) { transfer = queuedTransfers.remove(); continue; }
+                if (transfer != null) {
+                    if (!transfer.advance()) {
+                        break;
+                    }
+                    transfer = null;
+                    written = true;
+                    continue;
+                }
+                WatchReply reply = subscriber.reserve(outbox.nextEventBytes()) ? outbox.poll() : null;
+                if (reply == TRANSFER) {
+                    transfer = queuedTransfers.remove();
+                    continue;
+                }
                 if (reply == null) {
                     break;
                 }

@@ -23,13 +23,19 @@ final class Survey {
         long lastSub;
         long bytes;
 
-        Extent(Interest interest) { this.interest = interest; }
+        Extent(Interest interest) {
+            this.interest = interest;
+        }
 
         void add(Change change, int previousBytes) {
             if (interest.kindIncluded(change)) {
                 lastSub = change.revision().sub();
-                if (bytes == 0) { firstSub = lastSub; }
-                bytes += (long) Transfer.EVENT_BYTES + change.keyValue().length + (interest.prevKv() ? previousBytes : 0);
+                if (bytes == 0) {
+                    firstSub = lastSub;
+                }
+                bytes += (long) Transfer.EVENT_BYTES
+                        + change.keyValue().length
+                        + (interest.prevKv() ? previousBytes : 0);
             }
         }
     }
@@ -40,10 +46,15 @@ final class Survey {
     private final WatcherIndex<Extent> index = new WatcherIndex<>();
     private Revision position;
 
-    Survey(long revision) { this.revision = revision; this.position = new Revision(revision, 0); }
+    Survey(long revision) {
+        this.revision = revision;
+        this.position = new Revision(revision, 0);
+    }
 
     /** Whether watchers that need this revision can still join. */
-    boolean isOpenFor(long needed) { return position.equals(new Revision(needed, 0)); }
+    boolean isOpenFor(long needed) {
+        return position.equals(new Revision(needed, 0));
+    }
 
     void add(Watcher watcher, Lane lane) {
         watchers.computeIfAbsent(lane, first -> new ArrayList<>()).add(watcher);
@@ -57,8 +68,13 @@ final class Survey {
     /** Reads one page. Returns true once the results are on their way to the lanes. */
     boolean step(WatchHistory history, int pageBytes) {
         try {
-            position = history.changesBetween(position, new Revision(revision + 1, 0), 1, pageBytes,
-                (change, previousBytes) -> index.forEachWatching(change.key(), extent -> extent.add(change, previousBytes)));
+            position = history.changesBetween(
+                    position,
+                    new Revision(revision + 1, 0),
+                    1,
+                    pageBytes,
+                    (change, previousBytes) ->
+                            index.forEachWatching(change.key(), extent -> extent.add(change, previousBytes)));
         } catch (CompactedException compacted) {
             onLanes((watcher, lane) -> watcher.stream().compacted(watcher, compacted.compactRevision()));
             return true;
@@ -72,17 +88,26 @@ final class Survey {
                 watcher.setNext(revision + 1);
                 lane.settle(watcher);
             } else {
-                watcher.stream().queueTransfer(watcher, new Revision(revision, extent.firstSub), new Revision(revision, extent.lastSub + 1), extent.bytes);
+                watcher.stream()
+                        .queueTransfer(
+                                watcher,
+                                new Revision(revision, extent.firstSub),
+                                new Revision(revision, extent.lastSub + 1),
+                                extent.bytes);
             }
         });
         return true;
     }
 
     private void onLanes(BiConsumer<Watcher, Lane> action) {
-        watchers.forEach((lane, all) -> lane.submit(() -> {
-            for (Watcher watcher : all) {
-                if (watcher.state() == Watcher.State.READING) { action.accept(watcher, lane); }
-            }
-        }, () -> {}));
+        watchers.forEach((lane, all) -> lane.submit(
+                () -> {
+                    for (Watcher watcher : all) {
+                        if (watcher.state() == Watcher.State.READING) {
+                            action.accept(watcher, lane);
+                        }
+                    }
+                },
+                () -> {}));
     }
 }

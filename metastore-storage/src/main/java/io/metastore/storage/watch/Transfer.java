@@ -26,14 +26,31 @@ final class Transfer {
     private @Nullable WatchReply cancellation;
 
     /** @param bytes the estimated size of the events in {@code [start, end)} */
-    Transfer(WatchHub hub, Lane lane, WatchSubscriber subscriber, Watcher watcher, Revision start, Revision end, long bytes) {
-        this.hub = hub; this.lane = lane; this.subscriber = subscriber; this.watcher = watcher; this.position = start; this.end = end;
-        this.nextResponseBytes = watcher.wantsFragments() ? Math.min(bytes, hub.transfers().pageBytes()) : bytes;
+    Transfer(
+            WatchHub hub,
+            Lane lane,
+            WatchSubscriber subscriber,
+            Watcher watcher,
+            Revision start,
+            Revision end,
+            long bytes) {
+        this.hub = hub;
+        this.lane = lane;
+        this.subscriber = subscriber;
+        this.watcher = watcher;
+        this.position = start;
+        this.end = end;
+        this.nextResponseBytes =
+                watcher.wantsFragments() ? Math.min(bytes, hub.transfers().pageBytes()) : bytes;
     }
 
-    Watcher watcher() { return watcher; }
+    Watcher watcher() {
+        return watcher;
+    }
 
-    Revision end() { return end; }
+    Revision end() {
+        return end;
+    }
 
     /** Continues while the subscriber is ready. Returns true once the stream may send other responses again. */
     boolean advance() {
@@ -53,20 +70,24 @@ final class Transfer {
 
     /** Replaces the remaining events by the watch's final response. Returns false if none remain. */
     boolean cancelWith(WatchReply reply) {
-        if (done || cancellation != null) { return false; }
+        if (done || cancellation != null) {
+            return false;
+        }
         cancellation = reply;
         return true;
     }
 
     /** Catch-up thread: passes the result of a read to the lane. */
     void submit(Runnable result, Runnable taken) {
-        lane.submit(() -> {
-            reading = false;
-            if (isActive()) {
-                result.run();
-                watcher.stream().touch();
-            }
-        }, taken);
+        lane.submit(
+                () -> {
+                    reading = false;
+                    if (isActive()) {
+                        result.run();
+                        watcher.stream().touch();
+                    }
+                },
+                taken);
     }
 
     void send(EventBlock block, Revision next) {
@@ -87,9 +108,13 @@ final class Transfer {
         }
     }
 
-    void compacted(long compactRevision) { fail(WatchReply.compacted(watcher.id(), compactRevision)); }
+    void compacted(long compactRevision) {
+        fail(WatchReply.compacted(watcher.id(), compactRevision));
+    }
 
-    void tooLarge() { fail(WatchReply.tooLarge(watcher.id(), end.main(), hub.transfers().maxResponseBytes())); }
+    void tooLarge() {
+        fail(WatchReply.tooLarge(watcher.id(), end.main(), hub.transfers().maxResponseBytes()));
+    }
 
     private void fail(WatchReply reply) {
         if (isActive()) {
@@ -98,5 +123,7 @@ final class Transfer {
         }
     }
 
-    private boolean isActive() { return !done && watcher.state() == Watcher.State.READING; }
+    private boolean isActive() {
+        return !done && watcher.state() == Watcher.State.READING;
+    }
 }

@@ -21,7 +21,10 @@ final class TransferReader {
         Revision position;
         long bytes;
 
-        Read(Transfer transfer, Revision position) { this.transfer = transfer; this.position = position; }
+        Read(Transfer transfer, Revision position) {
+            this.transfer = transfer;
+            this.position = position;
+        }
     }
 
     private final WatchHistory history;
@@ -39,20 +42,32 @@ final class TransferReader {
     }
 
     /** Any thread. */
-    void request(Transfer transfer, Revision from) { reads.add(new Read(transfer, from)); stepper.schedule(); }
+    void request(Transfer transfer, Revision from) {
+        reads.add(new Read(transfer, from));
+        stepper.schedule();
+    }
 
-    long maxResponseBytes() { return history.maxResponseBytes(); }
+    long maxResponseBytes() {
+        return history.maxResponseBytes();
+    }
 
-    int pageBytes() { return pageBytes; }
+    int pageBytes() {
+        return pageBytes;
+    }
 
     private boolean step() {
         Read read = reads.peek();
-        if (read == null || inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) { return false; }
+        if (read == null || inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
+            return false;
+        }
         Runnable result = readPage(read);
         if (result != null) {
             reads.remove();
             inFlightBytes.addAndGet(read.bytes);
-            read.transfer.submit(result, () -> { inFlightBytes.addAndGet(-read.bytes); stepper.schedule(); });
+            read.transfer.submit(result, () -> {
+                inFlightBytes.addAndGet(-read.bytes);
+                stepper.schedule();
+            });
         }
         return true;
     }
@@ -62,13 +77,15 @@ final class TransferReader {
         Transfer transfer = read.transfer;
         Interest interest = transfer.watcher().interest();
         try {
-            read.position = history.changesBetween(read.position, transfer.end(), 1, pageBytes, (change, previousBytes) -> {
-                if (interest.includes(change)) {
-                    byte[] event = EventCodec.encode(change, interest.prevKv() ? history.keyValueBefore(change) : null);
-                    read.events.add(event);
-                    read.bytes += Transfer.EVENT_BYTES + event.length;
-                }
-            });
+            read.position =
+                    history.changesBetween(read.position, transfer.end(), 1, pageBytes, (change, previousBytes) -> {
+                        if (interest.includes(change)) {
+                            byte[] event = EventCodec.encode(
+                                    change, interest.prevKv() ? history.keyValueBefore(change) : null);
+                            read.events.add(event);
+                            read.bytes += Transfer.EVENT_BYTES + event.length;
+                        }
+                    });
         } catch (CompactedException compacted) {
             return () -> transfer.compacted(compacted.compactRevision());
         }

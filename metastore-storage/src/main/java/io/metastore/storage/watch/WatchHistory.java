@@ -44,10 +44,14 @@ public interface WatchHistory {
     }
 
     /** See {@link MvccStore#changesBetween}. By default revisions are read whole, whatever their size. */
-default Revision changesBetween(Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor) throws CompactedException {
-return new Revision(changes(from.main(), to.main() - 1, maxRevisions, change -> visitor.accept(change, 0)), 0);
-}
+    default Revision changesBetween(
+            Revision from, Revision to, int maxRevisions, long maxBytes, ObjIntConsumer<Change> visitor)
+            throws CompactedException {
+        return new Revision(changes(from.main(), to.main() - 1, maxRevisions, change -> visitor.accept(change, 0)), 0);
+    }
 
     /** The memory for a large revision that a watcher wants in one response. */
-default long maxResponseBytes() { return ResponseBody.MAX_BYTES; }
+    default long maxResponseBytes() {
+        return ResponseBody.MAX_BYTES;
+    }
 }

@@ -44,7 +44,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     private final WatchConfig config;
     private final Consumer<Throwable> fatal;
     private final CatchUp catchUp;
-private final TransferReader transfers;
+    private final TransferReader transfers;
     private final HeldBytes held;
     private final @Nullable ExecutorService ownThread;
 
@@ -88,7 +88,7 @@ private final TransferReader transfers;
         this.fatal = fatal;
         this.catchUp = new CatchUp(this, history, config, catchUp);
         this.transfers = new TransferReader(this, history, config.maxReplyBytes(), catchUp);
-this.held = new HeldBytes(config.maxHeldBytes());
+        this.held = new HeldBytes(config.maxHeldBytes());
         this.ownThread = ownThread;
         this.published = history.currentRevision();
     }
@@ -168,9 +168,11 @@ this.held = new HeldBytes(config.maxHeldBytes());
         });
     }
 
-    TransferReader transfers() { return transfers; }
+    TransferReader transfers() {
+        return transfers;
+    }
 
-CatchUp catchUp() {
+    CatchUp catchUp() {
         return catchUp;
     }
 

@@ -104,14 +104,23 @@ public final class WatchReply implements ResponseBody {
      * Cancels a watch that cannot receive a revision. It looks like a compaction, because only that makes clients such
      * as kube-apiserver list again instead of retrying the same revision.
      */
-static WatchReply tooLarge(long watchId, long revision, long maxBytes) {
-return new WatchReply(0, watchId, false, true, revision + 1, "the events of revision " + revision + " exceed the response limit of " + maxBytes + " bytes: list again, or watch with fragment");
-}
+    static WatchReply tooLarge(long watchId, long revision, long maxBytes) {
+        return new WatchReply(
+                0,
+                watchId,
+                false,
+                true,
+                revision + 1,
+                "the events of revision " + revision + " exceed the response limit of " + maxBytes
+                        + " bytes: list again, or watch with fragment");
+    }
 
-/** Events of a large revision. */
-static WatchReply part(Watcher watcher, EventBlock block, boolean moreFollow) { return new WatchReply(block.lastRevision(), watcher, block, 0, block.eventCount(), moreFollow); }
+    /** Events of a large revision. */
+    static WatchReply part(Watcher watcher, EventBlock block, boolean moreFollow) {
+        return new WatchReply(block.lastRevision(), watcher, block, 0, block.eventCount(), moreFollow);
+    }
 
-static WatchReply progress(long watchId, long revision) {
+    static WatchReply progress(long watchId, long revision) {
         return new WatchReply(revision, watchId, false, false, 0, null);
     }
 

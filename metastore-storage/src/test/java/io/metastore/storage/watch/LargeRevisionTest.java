@@ -19,7 +19,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 class LargeRevisionTest {
-    private static final List<String> KEYS = IntStream.range(1000, 2000).mapToObj(i -> "k" + i).toList();
+    private static final List<String> KEYS =
+            IntStream.range(1000, 2000).mapToObj(i -> "k" + i).toList();
 
     private final Turns turns = new Turns();
     private final StoreHub store = new StoreHub(MvccConfig.forHeap(160_000), WatchConfig.tiny(), turns.executor());
@@ -33,10 +34,18 @@ class LargeRevisionTest {
     }
 
     @AfterEach
-    void close() { store.assertHealthy(); store.close(); }
+    void close() {
+        store.assertHealthy();
+        store.close();
+    }
 
     private void watch(long id, String from, String to, boolean fragment) {
-        client.create(WatchCreateRequest.newBuilder().setWatchId(id).setKey(ByteString.copyFromUtf8(from)).setRangeEnd(ByteString.copyFromUtf8(to)).setPrevKv(true).setFragment(fragment));
+        client.create(WatchCreateRequest.newBuilder()
+                .setWatchId(id)
+                .setKey(ByteString.copyFromUtf8(from))
+                .setRangeEnd(ByteString.copyFromUtf8(to))
+                .setPrevKv(true)
+                .setFragment(fragment));
     }
 
     /** Revision 3 deletes all keys, and revision 4 is small. */
@@ -45,14 +54,23 @@ class LargeRevisionTest {
         store.write("put k1500 again, put x 1");
     }
 
-    private void read(long responses) { client.reads(responses); turns.runAll(); }
+    private void read(long responses) {
+        client.reads(responses);
+        turns.runAll();
+    }
 
-    private List<WatchResponse> responsesOf(long id) { return client.received().stream().filter(response -> response.getWatchId() == id && !response.getCreated()).toList(); }
+    private List<WatchResponse> responsesOf(long id) {
+        return client.received().stream()
+                .filter(response -> response.getWatchId() == id && !response.getCreated())
+                .toList();
+    }
 
     private void assertFragmentsAreContiguous() {
         List<WatchResponse> all = client.received();
         for (int i = 0; i < all.size(); i++) {
-            if (all.get(i).getFragment()) { assertThat(all.get(i + 1).getWatchId()).isEqualTo(all.get(i).getWatchId()); }
+            if (all.get(i).getFragment()) {
+                assertThat(all.get(i + 1).getWatchId()).isEqualTo(all.get(i).getWatchId());
+            }
         }
     }
 
@@ -67,14 +85,22 @@ class LargeRevisionTest {
         deleteAllAndPut();
         Random random = new Random(seed);
         for (int i = 0; i < 3000; i++) {
-            if (!turns.runOne(random) || random.nextInt(8) == 0) { client.reads(random.nextInt(3)); }
+            if (!turns.runOne(random) || random.nextInt(8) == 0) {
+                client.reads(random.nextInt(3));
+            }
         }
         read(Long.MAX_VALUE);
 
         assertFragmentsAreContiguous();
         for (long id = 1; id <= 2; id++) {
-            assertThat(client.eventsOf(id).stream().map(event -> event.getPrevKv().getValue().toStringUtf8())).hasSize(KEYS.size() + 1).containsSequence(KEYS);
-            assertThat(responsesOf(id)).hasSizeGreaterThan(50).filteredOn(response -> !response.getFragment()).hasSize(2);
+            assertThat(client.eventsOf(id).stream()
+                            .map(event -> event.getPrevKv().getValue().toStringUtf8()))
+                    .hasSize(KEYS.size() + 1)
+                    .containsSequence(KEYS);
+            assertThat(responsesOf(id))
+                    .hasSizeGreaterThan(50)
+                    .filteredOn(response -> !response.getFragment())
+                    .hasSize(2);
         }
         assertThat(responsesOf(3)).singleElement().satisfies(response -> {
             assertThat(response.getCanceled()).isTrue();
@@ -97,7 +123,11 @@ class LargeRevisionTest {
         turns.runAll();
         assertThat(store.hub.pendingBytes()).isLessThan(100);
 
-        if (byCompaction) { store.compact(4); } else { client.stream().cancel(1); }
+        if (byCompaction) {
+            store.compact(4);
+        } else {
+            client.stream().cancel(1);
+        }
         read(Long.MAX_VALUE);
 
         assertFragmentsAreContiguous();

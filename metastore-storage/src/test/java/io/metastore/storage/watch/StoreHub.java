@@ -20,10 +20,12 @@ final class StoreHub implements AutoCloseable {
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();
     final WatchHub hub;
 
-    StoreHub(WatchConfig config, Executor catchUp) { this(MvccConfig.DEFAULT, config, catchUp); }
+    StoreHub(WatchConfig config, Executor catchUp) {
+        this(MvccConfig.DEFAULT, config, catchUp);
+    }
 
-StoreHub(MvccConfig storeConfig, WatchConfig config, Executor catchUp) {
-store = MvccStore.open(new MemoryEngine(), storeConfig);
+    StoreHub(MvccConfig storeConfig, WatchConfig config, Executor catchUp) {
+        store = MvccStore.open(new MemoryEngine(), storeConfig);
         store.compactor().start();
         hub = new WatchHub(WatchHistory.of(store), config, catchUp, fatal::add);
     }

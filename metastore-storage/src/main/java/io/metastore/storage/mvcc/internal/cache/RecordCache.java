@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #stamp}; otherwise it could restore an old version after the new one was evicted.
  */
 public final class RecordCache implements AutoCloseable {
+    private static final long MIN_SPILL_INDEX_BYTES = 512 << 10;
+
     private final History history;
     private final @Nullable SpillFile file;
     private final CacheShard[] parts;
@@ -39,7 +41,7 @@ public final class RecordCache implements AutoCloseable {
         for (int i = 0; i < parts.length; i++) {
             SpillRegion region = file == null || share < SpillRegion.MIN_BYTES
                     ? null
-                    : new SpillRegion(file, i * share, share, maxBytes / parts.length);
+                    : new SpillRegion(file, i * share, share, Math.max(MIN_SPILL_INDEX_BYTES, maxBytes) / parts.length);
             parts[i] = new CacheShard(maxBytes / parts.length, file, region);
         }
     }

@@ -37,7 +37,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.nativeOrder());
 
     private static final int MIN_TABLE = 1 << 6;
-    private static final int ALWAYS_ALLOWED_TABLE_BYTES = 64 << 10;
+
     private static final int UNITS = SEGMENT_BYTES / Long.BYTES;
 
     private final SpillFile file;
@@ -61,7 +61,7 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
      * @param maxTableBytes the heap for the index; when that is full, each new record displaces another
      */
     SpillRegion(SpillFile file, long start, long bytes, long maxTableBytes) {
-        this.maxTableBytes = Math.max(ALWAYS_ALLOWED_TABLE_BYTES, maxTableBytes);
+        this.maxTableBytes = maxTableBytes;
         this.file = file;
         this.start = start;
         this.ends = new int[Math.toIntExact(bytes / SEGMENT_BYTES)];

@@ -318,7 +318,7 @@ class RecordCacheTest {
             for (int i = 0; i < 100_000; i++) {
                 spilling.written(head("key" + i, i + 2, "v"));
             }
-            assertThat(spilling.spilled()).isBetween(4000, 25_000);
+            assertThat(spilling.spilled()).isBetween(40_000, 44_000);
             assertThat(IntStream.range(96_000, 97_000)
                             .filter(i -> spilling.get(Key.of("key" + i)) != null)
                             .count())

@@ -1,5 +1,6 @@
 package io.metastore.server.backup;
 
+import io.metastore.storage.cluster.ClusterVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hasher;
@@ -31,6 +32,10 @@ final class EtcdDatabase implements BoltVisitor {
     private long appliedIndex;
     private long compactRevision;
     private long dataHash;
+    /** The minor cluster version; 0 if the cluster has not decided it yet. */
+    private long minorVersion;
+
+    private EtcdConfState configuration = EtcdConfState.NONE;
 
     private EtcdDatabase(Progress progress) {
         this.progress = progress;
@@ -70,7 +75,8 @@ final class EtcdDatabase implements BoltVisitor {
                 leases.add(ByteBuffer.wrap(key).getLong());
                 hash(key, value);
             }
-            case "members" -> addMember(memberId(key), new String(value, UTF_8));
+            case "members" -> members.put(memberId(key), EtcdJson.parse(new String(value, UTF_8)).member(memberId(key)));
+ case "cluster" -> readCluster(new String(key, UTF_8), new String(value, UTF_8));
             case "members_removed" -> removed.add(memberId(key));
             case "meta" -> readMeta(new String(key, UTF_8), ByteBuffer.wrap(value));
             default -> {} // not imported
@@ -92,6 +98,8 @@ final class EtcdDatabase implements BoltVisitor {
             appliedIndex = value.getLong();
         } else if (name.equals("scheduledCompactRev")) {
             compactRevision = value.getLong();
+        } else if (name.equals("confState")) {
+            configuration = EtcdConfState.of(EtcdJson.parse(UTF_8.decode(value).toString()));
         }
     }
 
@@ -99,15 +107,25 @@ final class EtcdDatabase implements BoltVisitor {
         return Long.parseUnsignedLong(new String(key, UTF_8), 16);
     }
 
-    /** Omits the client URLs, which would mark the member as having served in the new cluster. */
-    private void addMember(long id, String text) {
-        JsonObject json = JsonParser.parseString(text).getAsJsonObject();
-        List<String> peerUrls = json.getAsJsonArray("peerURLs").asList().stream()
-                .map(JsonElement::getAsString)
-                .toList();
-        String name = json.has("name") ? json.get("name").getAsString() : "";
-        boolean learner = json.has("isLearner") && json.get("isLearner").getAsBoolean();
-        members.put(id, new Member(id, name, peerUrls, List.of(), learner));
+    private void readCluster(String name, String value) {
+        if (name.equals("clusterVersion")) {
+            minorVersion = ClusterVersion.parse(value).orElseThrow(() -> new IllegalArgumentException("cluster version " + value)).minor();
+        }
+    }
+
+    /** Whether this etcd reads its members from the database instead of the v2 store. */
+    boolean ownsMembers() {
+        return minorVersion >= 6;
+    }
+
+    /** Whether this etcd also builds its Raft configuration from those members. */
+    boolean ownsRoles() {
+        return minorVersion >= 7;
+    }
+
+    /** The copy of the Raft configuration that etcd maintains since 3.5, or {@link EtcdConfState#NONE}. */
+    EtcdConfState configuration() {
+        return minorVersion >= 5 ? configuration : EtcdConfState.NONE;
     }
 
     /** The members, ordered by ID. */

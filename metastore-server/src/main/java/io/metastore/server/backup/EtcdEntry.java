@@ -1,5 +1,10 @@
 package io.metastore.server.backup;
 
+import io.metastore.server.backup.EtcdMemberChange.Kind;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import java.util.Optional;
+import java.util.List;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.CompactionRequest;
@@ -20,12 +25,17 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
 
     private static final int CHANGE_TYPE = 2;
     private static final int CHANGE_MEMBER = 3;
+    private static final int CHANGE_CONTEXT = 4;
     private static final int ADD_VOTER = 0;
     private static final int REMOVE = 1;
+    private static final int UPDATE = 2;
     private static final int ADD_LEARNER = 3;
 
     private static final int V2_METHOD = 2;
     private static final int V2_PATH = 3;
+    private static final int V2_VALUE = 4;
+    private static final Pattern V2_ATTRIBUTES = Pattern.compile("/0/members/(\\p{XDigit}{1,16})/attributes");
+    private static final int MEMBER_ATTRIBUTES = 1301;
     private static final int COMPACTION = 7;
     private static final int LEASE_GRANT = 8;
     private static final int LEASE_REVOKE = 9;
@@ -33,14 +43,46 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
     /** The request ID and header, Range, Authenticate and the auth queries. */
     private static final Set<Integer> READ_ONLY = Set.of(1, 100, 3, 1012, 1013, 1102, 1106, 1107, 1202);
     /** Lease checkpoints, the cluster version and member attributes, which the new cluster writes again. */
-    private static final Set<Integer> REPUBLISHED = Set.of(11, 1300, 1301);
+    private static final Set<Integer> REPUBLISHED = Set.of(11, 1300, MEMBER_ATTRIBUTES);
 
     static EtcdEntry of(ProtoFields entry) throws IOException {
         return new EtcdEntry(entry.number(INDEX), entry.number(TYPE), entry.message(DATA));
     }
 
-    OptionalLong changedMember() {
-        return type == CONF_CHANGE ? OptionalLong.of(payload.number(CHANGE_MEMBER)) : OptionalLong.empty();
+    Optional<EtcdMemberChange> memberChange() throws IOException {
+        if (type == CONF_CHANGE) {
+            return Optional.of(confChange());
+        }
+        if (!payload.bytes(MEMBER_ATTRIBUTES).isEmpty()) {
+            ProtoFields request = payload.message(MEMBER_ATTRIBUTES);
+            return Optional.of(publish(request.number(1), request.message(2).bytes(1).toStringUtf8()));
+        }
+        if (payload.bytes(V2_METHOD).toStringUtf8().equals("PUT")) {
+            Matcher path = V2_ATTRIBUTES.matcher(payload.bytes(V2_PATH).toStringUtf8());
+            if (path.matches()) {
+                return Optional.of(publish(Long.parseUnsignedLong(path.group(1), 16), json(V2_VALUE).text("name")));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private EtcdMemberChange confChange() throws IOException {
+        EtcdJson context = json(CHANGE_CONTEXT);
+        Kind kind = switch ((int) payload.number(CHANGE_TYPE)) {
+            case ADD_VOTER, ADD_LEARNER -> context.flag("isPromote") ? Kind.PROMOTE : Kind.ADD;
+            case REMOVE -> Kind.REMOVE;
+            case UPDATE -> Kind.UPDATE;
+            default -> throw new IOException("WAL entry " + index + " has an unknown kind of membership change");
+        };
+        return new EtcdMemberChange(index, kind, context.member(payload.number(CHANGE_MEMBER)));
+    }
+
+    private EtcdMemberChange publish(long id, String name) {
+        return new EtcdMemberChange(index, Kind.PUBLISH, new Member(id, name, List.of(), List.of(), false));
+    }
+
+    private EtcdJson json(int field) {
+        return EtcdJson.parse(payload.bytes(field).toStringUtf8());
     }
 
     /** Clients' v2 keys are below /1; etcd keeps its own below /0. */
@@ -50,13 +92,13 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
                 && payload.bytes(V2_PATH).toStringUtf8().startsWith("/1/");
     }
 
-    /** Whether applying this entry could change the imported state. True when in doubt. */
+    /** Whether applying this entry could change the imported state, apart from the members. True when in doubt. */
     boolean mayChange(EtcdDatabase database) throws IOException {
         if (index <= database.appliedIndex()) {
             return false;
         }
         if (type != NORMAL) {
-            return type != CONF_CHANGE || mayChangeMembers(database);
+            return type != CONF_CHANGE;
         }
         if (!payload.bytes(V2_METHOD).isEmpty()) {
             return false;
@@ -81,17 +123,5 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
             }
         }
         return false;
-    }
-
-    private boolean mayChangeMembers(EtcdDatabase database) {
-        long id = payload.number(CHANGE_MEMBER);
-        Member member = database.members().get(id);
-        return !database.wasRemoved(id)
-                && switch ((int) payload.number(CHANGE_TYPE)) {
-                    case ADD_VOTER -> member == null || member.learner();
-                    case ADD_LEARNER -> member == null;
-                    case REMOVE -> member != null;
-                    default -> true;
-                };
     }
 }

@@ -49,18 +49,17 @@ public final class EtcdImport {
             return;
         }
         try {
-            if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
-                throw new IOException("the in-memory engine cannot import: use the default storage engine");
-            }
             task.run();
         } catch (IOException failure) {
             throw task.refusal(DataDirectory.reasonOf(failure), failure);
+        } catch (NoClassDefFoundError missing) {
+            throw task.refusal("an import needs org.rocksdb:rocksdbjni with either storage engine: " + missing, missing);
         } catch (EngineException | UncheckedIOException failure) {
             throw task.refusal(String.valueOf(failure.getMessage()), failure);
         }
     }
 
-    private StartException refusal(String reason, Exception cause) {
+    private StartException refusal(String reason, Throwable cause) {
         return new StartException("cannot import etcd's data directory " + dataDir + ": " + reason, cause);
     }
 

@@ -29,7 +29,7 @@ final class ImportCheck implements EtcdWal.Visitor {
             + " empty data directory. Otherwise roll back any imported member (replace its directory member by "
             + EtcdImport.ORIGINAL + "), start etcd on all members, stop the clients, put one key, stop all members with"
             + " SIGTERM, and retry; or restore one etcd snapshot on all members";
-    private static final String USE_SNAPSHOT = ": migrate with etcdctl snapshot save and metastore snapshot restore";
+    static final String USE_SNAPSHOT = ": migrate with etcdctl snapshot save and metastore snapshot restore";
     private static final long NONE = Long.MAX_VALUE;
 
     // WAL record types.
@@ -39,10 +39,11 @@ final class ImportCheck implements EtcdWal.Visitor {
     private static final int SNAPSHOT = 5;
 
     private final EtcdDatabase database;
-    private final Set<Long> changedMembers = new HashSet<>();
+    private final NavigableMap<Long, EtcdMemberChange> memberChanges = new TreeMap<>();
     private final NavigableMap<Long, ProtoFields> snapshots = new TreeMap<>();
     private Identity original = new Identity(0, 0);
     private long commitIndex;
+    private long firstIndex = NONE;
     private long firstUnapplied = NONE;
     private boolean hasV2Keys;
 
@@ -55,8 +56,12 @@ final class ImportCheck implements EtcdWal.Visitor {
     /** @throws IOException with the cause and a remedy, if the member cannot be imported */
     static Result run(EtcdWal wal, BoltFile file, Path snapDir, Progress progress) throws IOException {
         ImportCheck check = new ImportCheck(EtcdDatabase.scan(file, progress));
-        wal.read(check);
-        return check.finish(snapDir);
+        try {
+            wal.read(check);
+            return check.finish(snapDir);
+        } catch (RuntimeException malformed) {
+            throw new IOException("the WAL or the Raft snapshot has a malformed record: " + malformed, malformed);
+        }
     }
 
     @Override
@@ -74,23 +79,32 @@ final class ImportCheck implements EtcdWal.Visitor {
         if (entry.index() <= firstUnapplied) { // an entry replaces all earlier ones from its index on
             firstUnapplied = entry.mayChange(database) ? entry.index() : NONE;
         }
-        entry.changedMember().ifPresent(changedMembers::add);
+        firstIndex = Math.min(firstIndex, entry.index());
+        memberChanges.tailMap(entry.index()).clear();
+        entry.memberChange().ifPresent(change -> memberChanges.put(entry.index(), change));
         hasV2Keys |= entry.writesV2Key();
     }
 
     private Result finish(Path snapDir) throws IOException {
         // The stored commit index can lag behind the applied index.
-        Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(Math.max(commitIndex, database.appliedIndex()));
+long committed = Math.max(commitIndex, database.appliedIndex());
+Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(committed);
         if (snapshot == null) {
             throw new IOException("the WAL is incomplete, it has no snapshot record" + USE_SNAPSHOT);
         }
+        if (commitIndex > snapshot.getKey() && firstIndex > snapshot.getKey() + 1) {
+            throw new IOException("the WAL is incomplete, it lacks entry " + (snapshot.getKey() + 1) + USE_SNAPSHOT);
+        }
         long missing = snapshot.getKey() > database.appliedIndex() ? snapshot.getKey() : firstUnapplied;
         if (missing != NONE) {
-            throw new IOException("the WAL has writes that the database may lack (entry " + missing + ", database at "
-                    + database.appliedIndex() + "). " + REMEDY);
+            throw unapplied(missing, database);
         }
-        List<Member> members = members(readSnapshot(snapshot.getValue(), snapDir));
-        if (hasV2Keys) {
+        EtcdSnapshot base = EtcdSnapshot.read(snapshot.getValue(), snapDir, !database.ownsMembers());
+        List<Member> members = EtcdMembership.derive(database, base, memberChanges.tailMap(snapshot.getKey(), false).values(), committed);
+        if (members.stream().noneMatch(member -> member.id() == original.memberId())) {
+            throw new IOException("this member was removed, or has not finished joining. " + REMEDY);
+        }
+        if (hasV2Keys || base.hasV2Keys()) {
             throw new IOException("it has v2 keys, which MetaStore does not serve; to drop them" + USE_SNAPSHOT);
         }
         Hasher clusterId =
@@ -99,33 +113,7 @@ final class ImportCheck implements EtcdWal.Visitor {
         return new Result(new Identity(clusterId.hash().asLong(), original.memberId()), members);
     }
 
-    /** Returns the members at a walpb.Snapshot. etcd 3.4 stores them only in the snapshot file, beside the v2 keys. */
-    private Set<Long> readSnapshot(ProtoFields snapshot, Path snapDir) throws IOException {
-        long index = snapshot.number(1);
-        long term = snapshot.number(2);
-        ProtoFields confState = snapshot.message(3);
-        Path file = snapDir.resolve(String.format(Locale.ROOT, "%016x-%016x.snap", term, index));
-        if (Files.exists(file) || (index > 0 && confState.present().isEmpty())) {
-            ProtoFields raftSnapshot = ProtoFields.parse(ByteString.copyFrom(Files.readAllBytes(file)))
-                    .message(2);
-            hasV2Keys |= raftSnapshot.bytes(1).toStringUtf8().contains("\"Path\":\"/1/");
-            confState = raftSnapshot.message(2).message(1);
-        }
-        Set<Long> ids = new HashSet<>(confState.numbers(1)); // voters
-        ids.addAll(confState.numbers(2)); // learners
-        return ids;
-    }
-
-    /** Before etcd 3.6 the database's member list is not authoritative, and can be left over from a restored cluster. */
-    private List<Member> members(Set<Long> atSnapshot) throws IOException {
-        List<Member> members = database.members().values().stream()
-                .filter(member -> atSnapshot.contains(member.id()) || changedMembers.contains(member.id()))
-                .toList();
-        if (members.stream().noneMatch(member -> member.id() == original.memberId())
-                || !atSnapshot.stream().allMatch(id -> database.members().containsKey(id) || database.wasRemoved(id))) {
-            throw new IOException(
-                    "this member was removed, or the database's member list is incomplete" + USE_SNAPSHOT);
-        }
-        return members;
+    static IOException unapplied(long index, EtcdDatabase database) {
+        return new IOException("the WAL has writes that the database may lack (entry " + index + ", database at " + database.appliedIndex() + "). " + REMEDY);
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.server.backup;
 
+import io.metastore.storage.cluster.Member;
 import io.metastore.api.EtcdException;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.DataDirectory;
@@ -69,8 +70,11 @@ public final class OfflineCommand {
         Optional<Path> walDir = Optional.of(command.matchedOptionValue("--wal-dir", ""))
                 .filter(dir -> !dir.isEmpty())
                 .map(Path::of);
-        Identity identity = new EtcdImport(dataDir(command), walDir).check().identity();
-        out.println("ready to import as cluster " + Long.toHexString(identity.clusterId()));
+        ImportCheck.Result result = new EtcdImport(dataDir(command), walDir).check();
+        out.println("ready to import as cluster " + Long.toHexString(result.identity().clusterId()));
+        for (Member member : result.members()) {
+            out.println(String.join(", ", Long.toHexString(member.id()), member.learner() ? "learner" : "voter", member.name(), String.join(",", member.peerUrls())));
+        }
     }
 
     private static void hashKv(ParseResult command, PrintStream out, Progress progress)
@@ -129,7 +133,7 @@ public final class OfflineCommand {
                 .addOption(option("--data-dir", "The member's data directory.")
                         .required(true)
                         .build());
-        add(root, "check-import", "Checks that the data directory of a stopped etcd can be imported.")
+        add(root, "check-import", "Checks that the data directory of a stopped etcd can be imported, and lists its members.")
                 .addOption(option("--data-dir", "etcd's data directory.")
                         .required(true)
                         .build())

@@ -159,7 +159,7 @@ class MigrationIT {
     }
 
     @Test
-    void learnerStaysALearner() throws Exception {
+    void learnerStaysALearnerWithTheMemoryEngine() throws Exception {
         Program etcd = Binaries.etcd().withFlags("--strict-reconfig-check=false");
         try (ProcessCluster cluster = new ProcessCluster(etcd, directory, 1).start()) {
             ProcessMember voter = cluster.member(0);
@@ -170,7 +170,8 @@ class MigrationIT {
             List<ProcessMember> both = List.of(learner, voter);
             both.forEach(ProcessMember::stop);
 
-            both.forEach(member -> member.runBy(Binaries.metastore()).launch());
+            Program inMemory = Binaries.metastore().withFlags("--storage-engine=memory");
+            both.forEach(member -> member.runBy(inMemory).launch());
             both.forEach(ProcessMember::awaitReady);
             learner.kill();
             assertThat(ctl(voter, "member", "list")).isEqualTo(members);
@@ -225,7 +226,7 @@ class MigrationIT {
         return ToolRun.of(directory, Binaries.etcdutl(), arguments).output();
     }
 
-    private static ToolRun check(ProcessMember member) {
+    static ToolRun check(ProcessMember member) {
         return offline("check-import", "--data-dir=" + member.dataDir());
     }
 

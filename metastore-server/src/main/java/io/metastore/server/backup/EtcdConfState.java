@@ -22,7 +22,10 @@ record EtcdConfState(Set<Long> voters, Set<Long> learners) {
 
     static EtcdConfState of(Collection<Member> members) {
         return new EtcdConfState(
-                members.stream().filter(member -> !member.learner()).map(Member::id).collect(toSet()),
+                members.stream()
+                        .filter(member -> !member.learner())
+                        .map(Member::id)
+                        .collect(toSet()),
                 members.stream().filter(Member::learner).map(Member::id).collect(toSet()));
     }
 

@@ -1,21 +1,17 @@
 package io.metastore.server.backup;
 
-import io.metastore.storage.cluster.ClusterVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import io.metastore.api.rpc.User;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
+import io.metastore.storage.cluster.ClusterVersion;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -75,8 +71,10 @@ final class EtcdDatabase implements BoltVisitor {
                 leases.add(ByteBuffer.wrap(key).getLong());
                 hash(key, value);
             }
-            case "members" -> members.put(memberId(key), EtcdJson.parse(new String(value, UTF_8)).member(memberId(key)));
- case "cluster" -> readCluster(new String(key, UTF_8), new String(value, UTF_8));
+            case "members" ->
+                members.put(
+                        memberId(key), EtcdJson.parse(new String(value, UTF_8)).member(memberId(key)));
+            case "cluster" -> readCluster(new String(key, UTF_8), new String(value, UTF_8));
             case "members_removed" -> removed.add(memberId(key));
             case "meta" -> readMeta(new String(key, UTF_8), ByteBuffer.wrap(value));
             default -> {} // not imported
@@ -109,7 +107,9 @@ final class EtcdDatabase implements BoltVisitor {
 
     private void readCluster(String name, String value) {
         if (name.equals("clusterVersion")) {
-            minorVersion = ClusterVersion.parse(value).orElseThrow(() -> new IllegalArgumentException("cluster version " + value)).minor();
+            minorVersion = ClusterVersion.parse(value)
+                    .orElseThrow(() -> new IllegalArgumentException("cluster version " + value))
+                    .minor();
         }
     }
 

@@ -1,19 +1,18 @@
 package io.metastore.server.backup;
 
-import io.metastore.server.backup.EtcdMemberChange.Kind;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import java.util.Optional;
-import java.util.List;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.server.backup.EtcdMemberChange.Kind;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
-import java.util.OptionalLong;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** An entry of etcd's Raft log (raftpb.Entry), with a ConfChange or an InternalRaftRequest as its payload. */
 record EtcdEntry(long index, long type, ProtoFields payload) {
@@ -55,12 +54,15 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
         }
         if (!payload.bytes(MEMBER_ATTRIBUTES).isEmpty()) {
             ProtoFields request = payload.message(MEMBER_ATTRIBUTES);
-            return Optional.of(publish(request.number(1), request.message(2).bytes(1).toStringUtf8()));
+            return Optional.of(
+                    publish(request.number(1), request.message(2).bytes(1).toStringUtf8()));
         }
         if (payload.bytes(V2_METHOD).toStringUtf8().equals("PUT")) {
             Matcher path = V2_ATTRIBUTES.matcher(payload.bytes(V2_PATH).toStringUtf8());
             if (path.matches()) {
-                return Optional.of(publish(Long.parseUnsignedLong(path.group(1), 16), json(V2_VALUE).text("name")));
+                return Optional.of(publish(
+                        Long.parseUnsignedLong(path.group(1), 16),
+                        json(V2_VALUE).text("name")));
             }
         }
         return Optional.empty();
@@ -68,12 +70,14 @@ record EtcdEntry(long index, long type, ProtoFields payload) {
 
     private EtcdMemberChange confChange() throws IOException {
         EtcdJson context = json(CHANGE_CONTEXT);
-        Kind kind = switch ((int) payload.number(CHANGE_TYPE)) {
-            case ADD_VOTER, ADD_LEARNER -> context.flag("isPromote") ? Kind.PROMOTE : Kind.ADD;
-            case REMOVE -> Kind.REMOVE;
-            case UPDATE -> Kind.UPDATE;
-            default -> throw new IOException("WAL entry " + index + " has an unknown kind of membership change");
-        };
+        Kind kind =
+                switch ((int) payload.number(CHANGE_TYPE)) {
+                    case ADD_VOTER, ADD_LEARNER -> context.flag("isPromote") ? Kind.PROMOTE : Kind.ADD;
+                    case REMOVE -> Kind.REMOVE;
+                    case UPDATE -> Kind.UPDATE;
+                    default ->
+                        throw new IOException("WAL entry " + index + " has an unknown kind of membership change");
+                };
         return new EtcdMemberChange(index, kind, context.member(payload.number(CHANGE_MEMBER)));
     }
 

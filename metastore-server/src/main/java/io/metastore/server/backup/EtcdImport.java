@@ -53,7 +53,8 @@ public final class EtcdImport {
         } catch (IOException failure) {
             throw task.refusal(DataDirectory.reasonOf(failure), failure);
         } catch (NoClassDefFoundError missing) {
-            throw task.refusal("an import needs org.rocksdb:rocksdbjni with either storage engine: " + missing, missing);
+            throw task.refusal(
+                    "an import needs org.rocksdb:rocksdbjni with either storage engine: " + missing, missing);
         } catch (EngineException | UncheckedIOException failure) {
             throw task.refusal(String.valueOf(failure.getMessage()), failure);
         }

@@ -9,7 +9,8 @@ import java.util.List;
 /** Reads etcd's JSON records, in which an empty value may be missing or null. Malformed input throws a RuntimeException. */
 record EtcdJson(JsonObject json) {
     static EtcdJson parse(String text) {
-        return new EtcdJson(text.isEmpty() ? new JsonObject() : JsonParser.parseString(text).getAsJsonObject());
+        return new EtcdJson(
+                text.isEmpty() ? new JsonObject() : JsonParser.parseString(text).getAsJsonObject());
     }
 
     EtcdJson object(String field) {
@@ -21,7 +22,11 @@ record EtcdJson(JsonObject json) {
     }
 
     List<String> texts(String field) {
-        return has(field) ? json.getAsJsonArray(field).asList().stream().map(JsonElement::getAsString).toList() : List.of();
+        return has(field)
+                ? json.getAsJsonArray(field).asList().stream()
+                        .map(JsonElement::getAsString)
+                        .toList()
+                : List.of();
     }
 
     boolean flag(String field) {

@@ -39,7 +39,9 @@ final class EtcdMembership {
      * @param changes the changes after the snapshot, in log order
      * @throws IOException if the outcome of a change is unknown, or the sources cannot be reconciled
      */
-    static List<Member> derive(EtcdDatabase database, EtcdSnapshot snapshot, Collection<EtcdMemberChange> changes, long commitIndex) throws IOException {
+    static List<Member> derive(
+            EtcdDatabase database, EtcdSnapshot snapshot, Collection<EtcdMemberChange> changes, long commitIndex)
+            throws IOException {
         EtcdMembership membership = new EtcdMembership(database);
         membership.load(snapshot);
         long knownIndex = database.ownsMembers() ? database.appliedIndex() : commitIndex;
@@ -57,7 +59,8 @@ final class EtcdMembership {
         EtcdConfState configuration = snapshot.configuration();
         Map<Long, Member> listed = snapshot.members();
         if (!database.ownsMembers() && !listed.keySet().equals(configuration.ids())) {
-            throw conflict("the Raft snapshot has " + configuration + ", but its v2 store has " + EtcdConfState.of(listed.values()));
+            throw conflict("the Raft snapshot has " + configuration + ", but its v2 store has "
+                    + EtcdConfState.of(listed.values()));
         }
         removed.addAll(snapshot.removed());
         for (long id : configuration.ids()) {
@@ -101,7 +104,9 @@ final class EtcdMembership {
                 removed.add(id);
                 reconfiguredAt = change.index();
             }
-            case PUBLISH -> members.put(id, new Member(id, change.member().name(), current.peerUrls(), List.of(), current.learner()));
+            case PUBLISH ->
+                members.put(
+                        id, new Member(id, change.member().name(), current.peerUrls(), List.of(), current.learner()));
         }
     }
 
@@ -114,13 +119,16 @@ final class EtcdMembership {
         if (database.ownsMembers()) {
             return stored;
         }
-        boolean mayExceedLearnerLimit = added.learner() && members.values().stream().anyMatch(Member::learner);
+        boolean mayExceedLearnerLimit =
+                added.learner() && members.values().stream().anyMatch(Member::learner);
         return hasFreeUrls(added) && (!mayExceedLearnerLimit || storedOutcome(change.index(), stored));
     }
 
     private boolean wasPromoted(EtcdMemberChange change) throws IOException {
         long id = change.member().id();
-        return !updatedLearners.contains(id) || storedOutcome(change.index(), database.configuration().voters().contains(id));
+        return !updatedLearners.contains(id)
+                || storedOutcome(
+                        change.index(), database.configuration().voters().contains(id));
     }
 
     /** Some outcomes depend on etcd's flags or patch release. The database shows them once it includes the entry. */
@@ -132,7 +140,9 @@ final class EtcdMembership {
     }
 
     private boolean hasFreeUrls(Member member) {
-        return members.values().stream().allMatch(other -> other.id() == member.id() || Collections.disjoint(other.peerUrls(), member.peerUrls()));
+        return members.values().stream()
+                .allMatch(other ->
+                        other.id() == member.id() || Collections.disjoint(other.peerUrls(), member.peerUrls()));
     }
 
     /** Database records without a place in the Raft configuration are left from before a restore, and are dropped. */
@@ -140,7 +150,8 @@ final class EtcdMembership {
         EtcdConfState replayed = EtcdConfState.of(members.values());
         EtcdConfState stored = database.configuration();
         // A restore keeps the former cluster's stored configuration until the first change.
-        boolean storedIsCurrent = reconfiguredAt > 0 && reconfiguredAt <= database.appliedIndex() && !stored.equals(EtcdConfState.NONE);
+        boolean storedIsCurrent =
+                reconfiguredAt > 0 && reconfiguredAt <= database.appliedIndex() && !stored.equals(EtcdConfState.NONE);
         if (storedIsCurrent && !database.ownsRoles() && !stored.equals(replayed)) {
             throw conflict("the WAL has " + replayed + ", but the database has " + stored);
         }
@@ -151,7 +162,8 @@ final class EtcdMembership {
         for (Member member : members.values()) {
             Member record = database.members().get(member.id());
             if (record == null) {
-                throw conflict("member " + Long.toHexString(member.id()) + " is in the Raft configuration, but not in the database");
+                throw conflict("member " + Long.toHexString(member.id())
+                        + " is in the Raft configuration, but not in the database");
             }
             result.add(database.ownsRoles() ? record : withRole(record, member.learner()));
         }

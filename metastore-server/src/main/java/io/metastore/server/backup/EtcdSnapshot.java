@@ -36,7 +36,9 @@ record EtcdSnapshot(EtcdConfState configuration, EtcdJson root) {
         }
         ProtoFields snapshot = envelope.message(2);
         ProtoFields metadata = snapshot.message(2);
-        return new EtcdSnapshot(EtcdConfState.of(metadata.message(1)), EtcdJson.parse(snapshot.bytes(1).toStringUtf8()).object("Root"));
+        return new EtcdSnapshot(
+                EtcdConfState.of(metadata.message(1)),
+                EtcdJson.parse(snapshot.bytes(1).toStringUtf8()).object("Root"));
     }
 
     /** Clients' v2 keys are below /1; etcd keeps its own below /0. */
@@ -55,7 +57,9 @@ record EtcdSnapshot(EtcdConfState configuration, EtcdJson root) {
     }
 
     List<Long> removed() {
-        return children("0", "removed_members").stream().map(id -> Long.parseUnsignedLong(id, 16)).toList();
+        return children("0", "removed_members").stream()
+                .map(id -> Long.parseUnsignedLong(id, 16))
+                .toList();
     }
 
     private Set<String> children(String... path) {

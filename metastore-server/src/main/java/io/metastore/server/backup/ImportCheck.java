@@ -2,19 +2,14 @@ package io.metastore.server.backup;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
-import com.google.protobuf.ByteString;
 import io.metastore.server.data.Identity;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -87,8 +82,8 @@ final class ImportCheck implements EtcdWal.Visitor {
 
     private Result finish(Path snapDir) throws IOException {
         // The stored commit index can lag behind the applied index.
-long committed = Math.max(commitIndex, database.appliedIndex());
-Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(committed);
+        long committed = Math.max(commitIndex, database.appliedIndex());
+        Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(committed);
         if (snapshot == null) {
             throw new IOException("the WAL is incomplete, it has no snapshot record" + USE_SNAPSHOT);
         }
@@ -100,7 +95,8 @@ Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(committed);
             throw unapplied(missing, database);
         }
         EtcdSnapshot base = EtcdSnapshot.read(snapshot.getValue(), snapDir, !database.ownsMembers());
-        List<Member> members = EtcdMembership.derive(database, base, memberChanges.tailMap(snapshot.getKey(), false).values(), committed);
+        List<Member> members = EtcdMembership.derive(
+                database, base, memberChanges.tailMap(snapshot.getKey(), false).values(), committed);
         if (members.stream().noneMatch(member -> member.id() == original.memberId())) {
             throw new IOException("this member was removed, or has not finished joining. " + REMEDY);
         }
@@ -114,6 +110,7 @@ Map.Entry<Long, ProtoFields> snapshot = snapshots.floorEntry(committed);
     }
 
     static IOException unapplied(long index, EtcdDatabase database) {
-        return new IOException("the WAL has writes that the database may lack (entry " + index + ", database at " + database.appliedIndex() + "). " + REMEDY);
+        return new IOException("the WAL has writes that the database may lack (entry " + index + ", database at "
+                + database.appliedIndex() + "). " + REMEDY);
     }
 }

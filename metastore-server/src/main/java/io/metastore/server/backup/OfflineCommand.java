@@ -1,12 +1,12 @@
 package io.metastore.server.backup;
 
-import io.metastore.storage.cluster.Member;
 import io.metastore.api.EtcdException;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.bolt.BoltFile;
+import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
@@ -71,9 +71,15 @@ public final class OfflineCommand {
                 .filter(dir -> !dir.isEmpty())
                 .map(Path::of);
         ImportCheck.Result result = new EtcdImport(dataDir(command), walDir).check();
-        out.println("ready to import as cluster " + Long.toHexString(result.identity().clusterId()));
+        out.println("ready to import as cluster "
+                + Long.toHexString(result.identity().clusterId()));
         for (Member member : result.members()) {
-            out.println(String.join(", ", Long.toHexString(member.id()), member.learner() ? "learner" : "voter", member.name(), String.join(",", member.peerUrls())));
+            out.println(String.join(
+                    ", ",
+                    Long.toHexString(member.id()),
+                    member.learner() ? "learner" : "voter",
+                    member.name(),
+                    String.join(",", member.peerUrls())));
         }
     }
 
@@ -133,7 +139,10 @@ public final class OfflineCommand {
                 .addOption(option("--data-dir", "The member's data directory.")
                         .required(true)
                         .build());
-        add(root, "check-import", "Checks that the data directory of a stopped etcd can be imported, and lists its members.")
+        add(
+                        root,
+                        "check-import",
+                        "Checks that the data directory of a stopped etcd can be imported, and lists its members.")
                 .addOption(option("--data-dir", "etcd's data directory.")
                         .required(true)
                         .build())

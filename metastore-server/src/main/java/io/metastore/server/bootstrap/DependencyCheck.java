@@ -41,10 +41,13 @@ final class DependencyCheck {
             throw new StartException(
                     "jraft and protobuf share a package, which the module path forbids. Use the class path, or io.metastore:metastore-embedded");
         }
-        if (engine == ServerConfig.StorageEngine.ROCKSDB
-                && !loads("org.rocksdb.TablePropertiesCollectorFactory", false)) {
+        if (engine == ServerConfig.StorageEngine.ROCKSDB && !hasRocksDb()) {
             throw new StartException(rocksDbProblem());
         }
+    }
+
+    static boolean hasRocksDb() {
+        return loads("org.rocksdb.TablePropertiesCollectorFactory", false);
     }
 
     /** Explains a conflict that the probes missed. */

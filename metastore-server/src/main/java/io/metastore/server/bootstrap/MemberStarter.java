@@ -44,7 +44,6 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -184,6 +183,7 @@ final class MemberStarter {
         awaitReady(data, replica, peers.dataLossDetector(), callers);
         publish(cluster, replica, config.advertiseClientUrls());
         caughtUp.complete(null);
+        MemoryEngineSwitch.finish(data, storage.engine());
         background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
         exportMetrics(instrumentation, replica);
@@ -376,7 +376,7 @@ final class MemberStarter {
 
     private KvEngine openEngine(DataDirectory data) throws IOException {
         if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
-            return new MemoryEngine();
+            return MemoryEngineSwitch.open(data);
         }
 
         return RocksEngine.open(data.state(), EngineConfig.ofNativeBytes(memory.engineBytes()));

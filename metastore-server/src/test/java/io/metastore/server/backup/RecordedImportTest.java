@@ -44,7 +44,8 @@ class RecordedImportTest {
     void walAndSnapshotYieldTheMembersThatRaftHad(String release) throws IOException {
         String fromWal = check(release + "/m0", 0);
 
-        assertThat(fromWal.lines().skip(1)).containsExactlyInAnyOrderElementsOf(Files.readAllLines(directory.resolve(release + "/members.txt")));
+        assertThat(fromWal.lines().skip(1))
+                .containsExactlyInAnyOrderElementsOf(Files.readAllLines(directory.resolve(release + "/members.txt")));
         assertThat(check(release + "/m1", 0)).isEqualTo(fromWal);
     }
 

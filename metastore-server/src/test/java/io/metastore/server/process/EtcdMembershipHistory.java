@@ -1,8 +1,8 @@
 package io.metastore.server.process;
 
-import com.google.common.collect.Lists;
 import static java.util.stream.Collectors.joining;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -19,7 +19,6 @@ import io.metastore.api.rpc.RangeRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,7 +32,8 @@ import java.util.regex.Pattern;
 final class EtcdMembershipHistory implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString KEY = ByteString.copyFromUtf8("migration");
-    private static final Pattern REJECTION = Pattern.compile("already exist|too many learner|member not found|can only promote a learner member$");
+    private static final Pattern REJECTION =
+            Pattern.compile("already exist|too many learner|member not found|can only promote a learner member$");
     private static final int MAX_MEMBERS = 4;
 
     private final Program etcd;
@@ -48,7 +48,8 @@ final class EtcdMembershipHistory implements AutoCloseable {
     private final ManagedChannel channel;
 
     EtcdMembershipHistory(Program etcd, Path directory, Random random) {
-        this.etcd = etcd.withFlags("--strict-reconfig-check=false", "--heartbeat-interval=20", "--election-timeout=300");
+        this.etcd =
+                etcd.withFlags("--strict-reconfig-check=false", "--heartbeat-interval=20", "--election-timeout=300");
         this.directory = directory;
         this.random = random;
         this.first = newMember();
@@ -66,8 +67,17 @@ final class EtcdMembershipHistory implements AutoCloseable {
                 case 0, 1 -> add(true);
                 case 2 -> add(false);
                 case 3, 4 -> promote(id);
-                case 5 -> update(id, url(id).contains("localhost") ? members.get(id).peerUrl() : url(id).replace("127.0.0.1", "localhost"));
-                case 6 -> update(id, members.get(id).peerUrl(), "http://localhost:" + members.get(id).peerPort());
+                case 5 ->
+                    update(
+                            id,
+                            url(id).contains("localhost")
+                                    ? members.get(id).peerUrl()
+                                    : url(id).replace("127.0.0.1", "localhost"));
+                case 6 ->
+                    update(
+                            id,
+                            members.get(id).peerUrl(),
+                            "http://localhost:" + members.get(id).peerPort());
                 case 7 -> update(id, url(ids.get(0)));
                 case 8 -> requestAdd(members.get(id), url(id), false);
                 case 9 -> remove(id);
@@ -92,9 +102,12 @@ final class EtcdMembershipHistory implements AutoCloseable {
     /** Returns etcd's member list in the format of {@code check-import}. */
     List<String> memberList() {
         return list().stream()
-                .map(member -> String.join(", ", Long.toHexString(member.getID()),
+                .map(member -> String.join(
+                        ", ",
+                        Long.toHexString(member.getID()),
                         member.getIsLearner() || updatedLearners.contains(member.getID()) ? "learner" : "voter",
-                        member.getName(), String.join(",", member.getPeerURLsList())))
+                        member.getName(),
+                        String.join(",", member.getPeerURLsList())))
                 .toList();
     }
 
@@ -105,25 +118,34 @@ final class EtcdMembershipHistory implements AutoCloseable {
         ProcessMember added = newMember();
         requestAdd(added, added.peerUrl(), learner);
         List<Member> listed = list();
-        listed.stream().filter(member -> member.getPeerURLsList().contains(added.peerUrl())).forEach(member -> members.put(member.getID(), added));
+        listed.stream()
+                .filter(member -> member.getPeerURLsList().contains(added.peerUrl()))
+                .forEach(member -> members.put(member.getID(), added));
         if (members.containsValue(added) && (!learner || random.nextInt(4) > 0)) {
             String initialCluster = listed.stream()
-                    .flatMap(member -> member.getPeerURLsList().stream().map(url -> members.get(member.getID()).memberName() + "=" + url))
+                    .flatMap(member -> member.getPeerURLsList().stream()
+                            .map(url -> members.get(member.getID()).memberName() + "=" + url))
                     .collect(joining(","));
             // etcd exits if it asks a peer that has not applied the change yet.
-            Eventually.answer(TIMEOUT, () -> added.inCluster(initialCluster, "existing").start());
+            Eventually.answer(
+                    TIMEOUT, () -> added.inCluster(initialCluster, "existing").start());
         }
     }
 
     private void requestAdd(ProcessMember member, String url, boolean learner) throws Exception {
-        request(learner ? "add learner" : "add voter", member, () -> cluster().memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).setIsLearner(learner).build()));
+        request(learner ? "add learner" : "add voter", member, () -> cluster()
+                .memberAdd(MemberAddRequest.newBuilder()
+                        .addPeerURLs(url)
+                        .setIsLearner(learner)
+                        .build()));
     }
 
     private void promote(long id) throws Exception {
         ProcessMember member = members.get(id);
         if (member.isAlive()) {
             boolean listedAsLearner = isListedAsLearner(id);
-            request("promote", member, () -> cluster().memberPromote(MemberPromoteRequest.newBuilder().setID(id).build()));
+            request("promote", member, () -> cluster()
+                    .memberPromote(MemberPromoteRequest.newBuilder().setID(id).build()));
             if (listedAsLearner) {
                 updatedLearners.remove(id);
             }
@@ -135,13 +157,18 @@ final class EtcdMembershipHistory implements AutoCloseable {
         if (isListedAsLearner(id)) {
             updatedLearners.add(id);
         }
-        request("update", member, () -> cluster().memberUpdate(MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(List.of(urls)).build()));
+        request("update", member, () -> cluster()
+                .memberUpdate(MemberUpdateRequest.newBuilder()
+                        .setID(id)
+                        .addAllPeerURLs(List.of(urls))
+                        .build()));
     }
 
     private void remove(long id) throws Exception {
         ProcessMember member = members.get(id);
         if (member != first) {
-            request("remove", member, () -> cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
+            request("remove", member, () -> cluster()
+                    .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
             members.remove(id).close();
         }
     }
@@ -175,8 +202,15 @@ final class EtcdMembershipHistory implements AutoCloseable {
 
     /** Puts a key, as the migration guide says, and waits until every running member has applied it. */
     private void sync() throws Exception {
-        long revision = Eventually.answer(TIMEOUT, () -> kv(channel).put(PutRequest.newBuilder().setKey(KEY).build()).getHeader().getRevision());
-        RangeRequest read = RangeRequest.newBuilder().setKey(KEY).setRevision(revision).setSerializable(true).build();
+        long revision = Eventually.answer(TIMEOUT, () -> kv(channel)
+                .put(PutRequest.newBuilder().setKey(KEY).build())
+                .getHeader()
+                .getRevision());
+        RangeRequest read = RangeRequest.newBuilder()
+                .setKey(KEY)
+                .setRevision(revision)
+                .setSerializable(true)
+                .build();
         for (ProcessMember member : running()) {
             ManagedChannel local = member.channel();
             try {
@@ -194,7 +228,11 @@ final class EtcdMembershipHistory implements AutoCloseable {
 
     /** Returns the member's listed URL on which it listens. */
     private String url(long id) {
-        return list().stream().flatMap(member -> member.getPeerURLsList().stream()).filter(url -> url.endsWith(":" + members.get(id).peerPort())).findFirst().orElseThrow();
+        return list().stream()
+                .flatMap(member -> member.getPeerURLsList().stream())
+                .filter(url -> url.endsWith(":" + members.get(id).peerPort()))
+                .findFirst()
+                .orElseThrow();
     }
 
     private List<Member> list() {
@@ -213,7 +251,9 @@ final class EtcdMembershipHistory implements AutoCloseable {
     private ProcessMember newMember() {
         String name = "m" + created.size();
         int snapshotCount = created.size() % 2 == 0 ? 10_000 : 3 + random.nextInt(20);
-        ProcessMember member = new ProcessMember(etcd.withFlags("--snapshot-count=" + snapshotCount), directory.resolve(name)).named(name);
+        ProcessMember member = new ProcessMember(
+                        etcd.withFlags("--snapshot-count=" + snapshotCount), directory.resolve(name))
+                .named(name);
         created.add(member);
         return member;
     }

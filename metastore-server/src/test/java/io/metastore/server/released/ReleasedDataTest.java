@@ -33,11 +33,11 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.tukaani.xz.XZInputStream;
 
 /** Opens data directories and backups that releases wrote. {@code released/expected.txt} describes them. */
@@ -49,7 +49,14 @@ class ReleasedDataTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"clean, ROCKSDB", "killed, ROCKSDB", "a10d2fc2-rocksdb, ROCKSDB", "a10d2fc2-memory, MEMORY"})
+    @CsvSource({
+        "clean, ROCKSDB",
+        "killed, ROCKSDB",
+        "a10d2fc2-rocksdb, ROCKSDB",
+        "a10d2fc2-rocksdb, MEMORY",
+        "a10d2fc2-memory, MEMORY",
+        "a10d2fc2-memory, ROCKSDB"
+    })
     void opensWithAllItsDataAndAcceptsWritesAfterARestart(String sample, StorageEngine engine) throws Exception {
         unpack(sample);
         Map<String, String> expected = expected(sample);
@@ -65,8 +72,9 @@ class ReleasedDataTest {
         });
     }
 
-    @Test
-    void backupFormat1VerifiesAndRestores() throws Exception {
+    @ParameterizedTest
+    @EnumSource
+    void backupFormat1VerifiesAndRestores(StorageEngine engine) throws Exception {
         unpack("a10d2fc2-rocksdb");
         String backup = directory.resolve("backup").toString();
 
@@ -74,8 +82,7 @@ class ReleasedDataTest {
         backup("restore", backup, "--to-revision=23", "--data-dir=" + directory.resolve("restored"));
 
         Map<String, String> expected = expected("a10d2fc2-backup");
-        withMember("restored", StorageEngine.ROCKSDB, channel -> assertThat(state(channel))
-                .isEqualTo(expected));
+        withMember("restored", engine, channel -> assertThat(state(channel)).isEqualTo(expected));
     }
 
     private static void backup(String... arguments) {

@@ -1,22 +1,12 @@
 package io.metastore.storage.engine;
 
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
-import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,14 +14,18 @@ import org.jspecify.annotations.Nullable;
  * by a write.
  */
 public final class MemoryEngine implements KvEngine {
-    private static final String DUMP = "memory.dump";
-    private static final int END = -1;
-
+    private final long maxRestoreBytes;
     private final ReentrantLock writeLock = new ReentrantLock();
     // Written under writeLock; null once closed. The map is never changed.
     private volatile @Nullable Map<Bucket, PersistentTree> trees = emptyTrees();
 
     public MemoryEngine() {
+        this(Runtime.getRuntime().maxMemory() / 3 * 2);
+    }
+
+    /** @param maxRestoreBytes the heap that a checkpoint may fill; a larger one is rejected before the heap runs out */
+    MemoryEngine(long maxRestoreBytes) {
+        this.maxRestoreBytes = maxRestoreBytes;
         FormatVersion.check(this, "memory");
     }
 
@@ -84,41 +78,22 @@ public final class MemoryEngine implements KvEngine {
 
     @Override
     public void checkpoint(Path directory) {
-        Map<Bucket, PersistentTree> content = open();
-        try {
-            Files.createDirectory(directory);
-            try (var file = Files.newOutputStream(directory.resolve(DUMP));
-                    var checked = new CheckedOutputStream(new BufferedOutputStream(file), new CRC32C());
-                    var out = new DataOutputStream(checked)) {
-                for (Map.Entry<Bucket, PersistentTree> bucket : content.entrySet()) {
-                    dump(bucket.getKey(), bucket.getValue(), out);
-                }
-                out.writeByte(END);
-                out.writeLong(checked.getChecksum().getValue());
-            }
-        } catch (IOException failure) {
-            throw new EngineException(String.format(Locale.ROOT, "checkpoint to %s failed", directory), failure);
+        try (EngineSnapshot content = snapshot()) {
+            MemoryDump.write(content, directory);
         }
     }
 
     @Override
     public void restore(Path checkpoint) {
         Map<Bucket, PersistentTree> content = emptyTrees();
-        try (var file = Files.newInputStream(checkpoint.resolve(DUMP));
-                var checked = new CheckedInputStream(new BufferedInputStream(file), new CRC32C());
-                var in = new DataInputStream(checked)) {
-            for (int bucket = in.readByte(); bucket != END; bucket = in.readByte()) {
-                byte[] key = in.readNBytes(in.readInt());
-                byte[] value = in.readNBytes(in.readInt());
-                content.computeIfPresent(Bucket.ofId(bucket), (id, tree) -> tree.put(key, value));
+        read(checkpoint, (bucket, key, value) -> {
+            content.computeIfPresent(bucket, (id, tree) -> tree.put(key, value));
+            if (heapBytesOf(content) > maxRestoreBytes) {
+                throw new EngineException("the data in " + checkpoint
+                        + " does not fit the memory storage engine, which can load " + maxRestoreBytes
+                        + " bytes: raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
             }
-            long sum = checked.getChecksum().getValue();
-            if (in.readLong() != sum) {
-                throw new EngineException(String.format(Locale.ROOT, "checkpoint %s is damaged", checkpoint));
-            }
-        } catch (IOException failure) {
-            throw new EngineException(String.format(Locale.ROOT, "restore from %s failed", checkpoint), failure);
-        }
+        });
         writeLock.lock();
         try {
             open();
@@ -142,11 +117,13 @@ public final class MemoryEngine implements KvEngine {
     /** Estimates, in constant time, the heap that the current content occupies. Returns 0 once the engine is closed. */
     public long heapBytes() {
         Map<Bucket, PersistentTree> content = trees;
+        return content == null ? 0 : heapBytesOf(content);
+    }
+
+    private static long heapBytesOf(Map<Bucket, PersistentTree> content) {
         long bytes = 0;
-        if (content != null) {
-            for (PersistentTree tree : content.values()) {
-                bytes += tree.heapBytes();
-            }
+        for (PersistentTree tree : content.values()) {
+            bytes += tree.heapBytes();
         }
         return bytes;
     }
@@ -182,15 +159,18 @@ public final class MemoryEngine implements KvEngine {
         return content;
     }
 
-    private static void dump(Bucket bucket, PersistentTree tree, DataOutputStream out) throws IOException {
-        try (Cursor cursor = tree.cursor(null, null, false)) {
-            while (cursor.next()) {
-                out.writeByte(bucket.id());
-                out.writeInt(cursor.key().length);
-                out.write(cursor.key());
-                out.writeInt(cursor.value().length);
-                out.write(cursor.value());
-            }
+    private static void read(Path checkpoint, RecordSink sink) {
+        if (CheckpointFormat.of(checkpoint) == CheckpointFormat.MEMORY) {
+            MemoryDump.read(checkpoint, sink);
+            return;
+        }
+        try {
+            RocksConversion.read(checkpoint, sink);
+        } catch (LinkageError missing) {
+            throw new EngineException(
+                    checkpoint
+                            + " was written by the rocksdb storage engine: add the dependency org.rocksdb:rocksdbjni, which the memory engine needs to convert it",
+                    missing);
         }
     }
 

@@ -25,15 +25,20 @@ final class Replacement {
         this.replaced = absolute.resolveSibling(absolute.getFileName() + ".replaced");
     }
 
-    /** Copies the checkpoint beside the state. Table files never change, so links do for them. */
+    /** Copies or converts the checkpoint beside the state. Table files are immutable, so they are hard-linked. */
     static Replacement prepare(Path directory, Path checkpoint) {
+        CheckpointFormat format = CheckpointFormat.of(checkpoint);
         Replacement replacement = new Replacement(directory);
         try {
             delete(replacement.incoming);
             Files.createDirectories(replacement.incoming);
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(checkpoint)) {
-                for (Path file : files) {
-                    copy(file, replacement.incoming.resolve(file.getFileName()));
+            if (format == CheckpointFormat.MEMORY) {
+                RocksConversion.fromDump(checkpoint, replacement.incoming);
+            } else {
+                try (DirectoryStream<Path> files = Files.newDirectoryStream(checkpoint)) {
+                    for (Path file : files) {
+                        copy(file, replacement.incoming.resolve(file.getFileName()));
+                    }
                 }
             }
             Fsync.force(replacement.incoming);

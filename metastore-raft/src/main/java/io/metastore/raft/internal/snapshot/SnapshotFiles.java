@@ -248,6 +248,10 @@ public final class SnapshotFiles {
             downloaded = null;
             if (newer) {
                 machine.load(snapshot.resolve(STATE), manifest.index(), manifest.term());
+                if (machine.appliedIndex() < manifest.index()) {
+                    throw new IOException("the state in " + snapshot + " ends with entry " + machine.appliedIndex()
+                            + ", but the snapshot includes entry " + manifest.index());
+                }
                 log.info("snapshot loaded index={} term={}", manifest.index(), manifest.term());
             }
             newestMeta = reader.load();

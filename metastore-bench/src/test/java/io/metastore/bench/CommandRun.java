@@ -8,10 +8,10 @@ import java.net.ServerSocket;
 import java.util.List;
 import picocli.CommandLine;
 
-/** A run of the command line in this process, and what it printed. */
+/** The exit code and output of a command that ran in this process. */
 public record CommandRun(int exitCode, String out, String err) {
 
-    /** An address of this machine at which nobody listens. */
+    /** Returns a loopback address with a closed port. */
     public static String deadEndpoint() throws IOException {
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return "127.0.0.1:" + free.getLocalPort();

@@ -23,14 +23,14 @@ import io.metastore.api.rpc.Permission;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** As much of etcd's auth as a load asks for: what was granted is kept as text, and every call but the logins wants a token. */
+/** A minimal Auth service. It records grants as text and requires a token for every call except logins. */
 public final class FakeAuth extends AuthGrpc.AuthImplBase implements ServerInterceptor {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     private final List<String> granted = new CopyOnWriteArrayList<>();
     private volatile boolean enabled;
 
-    /** In the order in which it was asked for. */
+    /** Returns the grants in request order. */
     public List<String> granted() {
         return granted;
     }

@@ -68,9 +68,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** As much of etcd as the loads ask for, kept in a map, on real grpc-java. Can be told to misbehave. */
+/** A minimal in-memory etcd on grpc-java, with fault injection. */
 public final class FakeEtcd implements AutoCloseable {
-    /** What it does wrong. */
+    /** The faults that a test can inject. */
     public enum Fault {
         FAILED_PUTS,
         LOST_EVENTS,
@@ -96,7 +96,7 @@ public final class FakeEtcd implements AutoCloseable {
         this(0, null, null, faults);
     }
 
-    /** Over TLS, with a certificate and its key in PEM. */
+    /** Serves TLS with the given PEM certificate and key. */
     public FakeEtcd(File certificate, File key) throws IOException {
         this(0, certificate, key);
     }
@@ -119,7 +119,7 @@ public final class FakeEtcd implements AutoCloseable {
         server = builder.build().start();
     }
 
-    /** A program that runs the fake server in a JVM of its own. */
+    /** Writes a script that runs the fake server in a separate JVM. */
     public static Path program(Path dir) throws IOException {
         Path program = dir.resolve("fake");
         Files.writeString(
@@ -133,7 +133,7 @@ public final class FakeEtcd implements AutoCloseable {
         return program;
     }
 
-    /** Runs as a program with etcd's flags, as far as it knows them. */
+    /** Runs the fake server with a subset of etcd's flags. */
     public static void main(String[] args) throws IOException, InterruptedException {
         if (args[0].equals("--version")) {
             System.out.println("fake etcd");
@@ -186,12 +186,12 @@ public final class FakeEtcd implements AutoCloseable {
         return state.keySet().stream().map(ByteString::toStringUtf8).toList();
     }
 
-    /** The revision that was compacted to, 0 if none was. */
+    /** Returns the compact revision, or 0 before the first compaction. */
     public synchronized long compacted() {
         return compacted;
     }
 
-    /** Peer URLs of the members that were added, by their ids. */
+    /** Returns the peer URLs of the added members by ID. */
     public synchronized Map<Long, String> members() {
         return Map.copyOf(members);
     }
@@ -302,7 +302,7 @@ public final class FakeEtcd implements AutoCloseable {
         out.onCompleted();
     }
 
-    /** Every fake leads; its snapshot is its values, one to a message. */
+    /** Every fake reports itself as the leader. Its snapshot streams one value per message. */
     private final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> out) {

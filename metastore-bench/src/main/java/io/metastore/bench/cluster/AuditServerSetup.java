@@ -18,7 +18,7 @@ record AuditServerSetup(String name, ServerProgram program) implements ServerSet
         return new AuditServerSetup(name, program.with("--audit-log=" + log));
     }
 
-    /** Both count from the start of the server. */
+    /** Both counters are cumulative since the server started. */
     @Override
     public Optional<String> remark(ServerProcess server) {
         String metrics = metrics(server);

@@ -23,11 +23,11 @@ public record MemberConfig(String name, Ports ports, String initialCluster, bool
         for (int i = 1; i <= all.size(); i++) {
             names.add("m" + i);
         }
-        String founders = names.stream()
+        String initialCluster = names.stream()
                 .map(name -> name + "=" + all.get(names.indexOf(name)).peerUrl())
                 .collect(Collectors.joining(","));
         return names.stream()
-                .map(name -> new MemberConfig(name, all.get(names.indexOf(name)), founders, false))
+                .map(name -> new MemberConfig(name, all.get(names.indexOf(name)), initialCluster, false))
                 .toList();
     }
 

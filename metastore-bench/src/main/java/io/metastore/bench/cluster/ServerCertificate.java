@@ -25,18 +25,18 @@ public record ServerCertificate(Path certificate, Path key) {
         try {
             Files.createDirectories(dir);
             keytool(store);
-            KeyStore made = KeyStore.getInstance("PKCS12");
+            KeyStore keyStore = KeyStore.getInstance("PKCS12");
             try (InputStream in = Files.newInputStream(store)) {
-                made.load(in, PASSWORD.toCharArray());
+                keyStore.load(in, PASSWORD.toCharArray());
             }
             Path certificate = pem(
                     dir.resolve("cert.pem"),
                     "CERTIFICATE",
-                    made.getCertificate(ALIAS).getEncoded());
+                    keyStore.getCertificate(ALIAS).getEncoded());
             Path key = pem(
                     dir.resolve("key.pem"),
                     "PRIVATE KEY",
-                    made.getKey(ALIAS, PASSWORD.toCharArray()).getEncoded());
+                    keyStore.getKey(ALIAS, PASSWORD.toCharArray()).getEncoded());
             return new ServerCertificate(certificate, key);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -119,7 +119,7 @@ public final class ServerProcess implements AutoCloseable {
     void kill() {
         stopRequested = true;
         process.destroyForcibly();
-        awaitEnd();
+        awaitTermination();
     }
 
     private String tail() {
@@ -229,10 +229,10 @@ public final class ServerProcess implements AutoCloseable {
         }
         stopRequested = true;
         process.destroy();
-        awaitEnd();
+        awaitTermination();
     }
 
-    private void awaitEnd() {
+    private void awaitTermination() {
         try {
             if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly().waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);

@@ -67,25 +67,25 @@ public record ServerProgram(
     }
 
     /** Enables TLS for clients. */
-    public ServerProgram over(ServerCertificate shown) {
-        return new ServerProgram(name, binary, extraArguments, environment, shown);
+    public ServerProgram over(ServerCertificate serverCertificate) {
+        return new ServerProgram(name, binary, extraArguments, environment, serverCertificate);
     }
 
     /** Uses the given executable, or {@linkplain #find searches} for one if it is null. */
     public static ServerProgram of(
-            String name, @Nullable Path binary, List<Path> usualPlaces, List<String> extraArguments) {
+            String name, @Nullable Path binary, List<Path> defaultPaths, List<String> extraArguments) {
         if (binary != null) {
             return new ServerProgram(name, binary.toAbsolutePath(), extraArguments);
         }
-        return find(name, usualPlaces)
+        return find(name, defaultPaths)
                 .map(found -> new ServerProgram(name, found, extraArguments))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "no program %s on PATH: set its path with --%s".formatted(name, name)));
     }
 
     /** Searches the given paths and then PATH. */
-    public static Optional<Path> find(String name, List<Path> usualPlaces) {
-        List<Path> places = new ArrayList<>(usualPlaces);
+    public static Optional<Path> find(String name, List<Path> defaultPaths) {
+        List<Path> places = new ArrayList<>(defaultPaths);
         for (String dir : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
             if (!dir.isEmpty()) {
                 places.add(Path.of(dir, name));

@@ -112,7 +112,7 @@ final class Comparison implements AutoCloseable {
         Duration full = options.warmup(warmClients.add(scenario.client()) ? Timing.LONG : timing);
         Duration limit = warmKinds.add(scenario.kind()) ? full : full.dividedBy(3);
         Window step = new Window(scenario.inFlight(), Duration.ZERO, timing.isBrief() ? options.window(timing) : limit);
-        // MetaStore goes first, so that its compiler and the client's work at the same time.
+        // MetaStore runs first, so that the server and the client are JIT-compiled at the same time.
         runner.run(1, Duration.ZERO, server -> JitWarmUp.run(limit, () -> run.apply(server, step)));
     }
 

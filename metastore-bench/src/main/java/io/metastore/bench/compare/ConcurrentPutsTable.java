@@ -35,7 +35,7 @@ final class ConcurrentPutsTable {
         add("p99 meanwhile against before", ConcurrentPuts::p99Times, Goal.atMost(2));
         add("longest put before, ms", b -> b.before().latency().maxMicros() / 1e3, null);
         add("longest put meanwhile, ms", b -> b.meanwhile().latency().maxMicros() / 1e3, null);
-        add("longest time without a successful put, ms", b -> silenceMillis(b.meanwhile()), null);
+        add("longest time without a successful put, ms", b -> stallMillis(b.meanwhile()), null);
         add("puts failed meanwhile", b -> b.meanwhile().errors(), Goal.atMost(0));
     }
 
@@ -56,7 +56,7 @@ final class ConcurrentPutsTable {
         return Spread.of(all.stream().mapToDouble(of).toArray());
     }
 
-    private static double silenceMillis(LoadResult puts) {
-        return puts.more().get(LoadResult.LONGEST_SILENCE) instanceof Number millis ? millis.doubleValue() : 0;
+    private static double stallMillis(LoadResult puts) {
+        return puts.more().get(LoadResult.LONGEST_STALL) instanceof Number millis ? millis.doubleValue() : 0;
     }
 }

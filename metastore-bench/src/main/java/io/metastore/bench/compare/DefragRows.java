@@ -15,7 +15,7 @@ final class DefragRows implements RowGroup {
     private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
     private static final Duration LIMIT = Duration.ofMinutes(9);
     /** Each alternation takes minutes. */
-    private static final int MOST_ALTERNATIONS = 3;
+    private static final int MAX_ALTERNATIONS = 3;
 
     @Override
     public List<String> ids() {
@@ -28,7 +28,7 @@ final class DefragRows implements RowGroup {
         ConcurrentPutsTable table = new ConcurrentPutsTable(ID, report);
         try (Comparison comparison =
                 new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, dataset)) {
-            for (int i = 0; i < Math.min(MOST_ALTERNATIONS, options.alternations); i++) {
+            for (int i = 0; i < Math.min(MAX_ALTERNATIONS, options.alternations); i++) {
                 table.add(comparison.inTurn(i, loads -> {
                     overwrite(loads);
                     ConcurrentPuts.warmUp(loads, options);

@@ -18,10 +18,10 @@ final class DisturbedPuts {
     private final Map<String, Long> errors = new TreeMap<>();
     private long failed;
 
-    void add(double tookSeconds, LoadResult putsBefore, LoadResult putsMeanwhile) {
+    void add(double durationSeconds, LoadResult putsBefore, LoadResult putsMeanwhile) {
         double p99Before = putsBefore.latency().p99Micros();
         double p99Meanwhile = putsMeanwhile.latency().p99Micros();
-        seconds.add(tookSeconds);
+        seconds.add(durationSeconds);
         before.add(p99Before / 1e3);
         meanwhile.add(p99Meanwhile / 1e3);
         ratios.add(p99Meanwhile / p99Before);
@@ -29,10 +29,10 @@ final class DisturbedPuts {
         putsMeanwhile.errorTexts().forEach((text, count) -> errors.merge(text, count, Long::sum));
     }
 
-    /** Adds the rows to the report; {@code took} labels the duration. */
+    /** Adds the rows to the report. */
     static void report(
-            Report report, String id, String took, @Nullable Goal tookGoal, DisturbedPuts etcd, DisturbedPuts ours) {
-        report.add(row(id, took, etcd.seconds, ours.seconds, tookGoal));
+            Report report, String id, String durationLabel, @Nullable Goal durationGoal, DisturbedPuts etcd, DisturbedPuts ours) {
+        report.add(row(id, durationLabel, etcd.seconds, ours.seconds, durationGoal));
         report.add(row(id, "p99 of puts before, ms", etcd.before, ours.before, null));
         report.add(row(id, "p99 of puts meanwhile, ms", etcd.meanwhile, ours.meanwhile, null));
         report.add(row(id, "p99 meanwhile against before", etcd.ratios, ours.ratios, Goal.atMost(3)));

@@ -46,7 +46,7 @@ final class FailoverRows implements RowGroup {
         Spread ours = Spread.of(gaps(launcher, options, launcher.programs().get(1)));
         report.add(new MeasureRow(ID, "leader killed to next acknowledged put, s", etcd, ours, Goal.atMost(2)));
         report.add(new MeasureRow(
-                ID, "the longest of these, s", Spread.of(etcd.most()), Spread.of(ours.most()), Goal.atMost(5)));
+                ID, "the longest of these, s", Spread.of(etcd.max()), Spread.of(ours.max()), Goal.atMost(5)));
     }
 
     private static List<Double> gaps(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
@@ -88,7 +88,7 @@ final class FailoverRows implements RowGroup {
             }
             return (acknowledged.get() - killed) / 1e9;
         } finally {
-            awaitEnd(probes);
+            awaitTermination(probes);
         }
     }
 
@@ -99,8 +99,8 @@ final class FailoverRows implements RowGroup {
         }
     }
 
-    /** Puts that still wait would disturb the next round. */
-    private static void awaitEnd(ExecutorService probes) {
+    /** Waits for the puts in flight, which would disturb the next round. */
+    private static void awaitTermination(ExecutorService probes) {
         probes.shutdown();
         try {
             if (!probes.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS)) {

@@ -59,7 +59,7 @@ final class FootprintRows implements RowGroup {
         }
     }
 
-    private record Lists(double peakMebibytes, long answered) {}
+    private record Lists(double peakMebibytes, long served) {}
 
     private record Run(ServerLauncher launcher, CompareOptions options, Report report) {
         void idle() {
@@ -78,7 +78,7 @@ final class FootprintRows implements RowGroup {
 
         void afterLoad() {
             int restMillis = options.scaled(60_000);
-            // The first server rests while the second is under load.
+            // The first server is idle while the second is under load.
             List<CompletableFuture<Double>> rested = new ArrayList<>();
             for (ServerProcess server : start()) {
                 Loads loads = launcher.loads(server, KEYS, 1_000);
@@ -103,13 +103,13 @@ final class FootprintRows implements RowGroup {
                     list(launcher.programs().get(0)),
                     list(launcher.programs().get(1).with("--memory-budget=" + (BUDGET_MIB << 20))));
             add(LISTS, "peak anonymous memory, MiB", Goal.atMost(BUDGET_MIB), results, Lists::peakMebibytes);
-            add(LISTS, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::answered);
+            add(LISTS, "lists answered", Goal.atLeast(LIST_COUNT), results, Lists::served);
         }
 
         private Lists list(ServerProgram program) {
             ServerProcess server = launcher.startFresh(program);
             Loads loads = launcher.loads(server, new KeySpace("bench/key/", options.scaled(3_000)), 10_000);
-            CompletableFuture<Long> answered = CompletableFuture.supplyAsync(() -> {
+            CompletableFuture<Long> served = CompletableFuture.supplyAsync(() -> {
                 loads.fill(1, 20, TIMEOUT).orThrow();
                 long bytes = (long) loads.keys().count() * loads.values().valueBytes();
                 Call list = Call.of(loads.keys().all(), ResponseCheck.minBytes(bytes));
@@ -122,8 +122,8 @@ final class FootprintRows implements RowGroup {
             do {
                 Pause.millis(10);
                 peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousBytes());
-            } while (!answered.isDone());
-            return new Lists(peak / MIB, join(answered));
+            } while (!served.isDone());
+            return new Lists(peak / MIB, join(served));
         }
 
         void disk() {

@@ -61,22 +61,22 @@ final class LeaseExpiryRows implements RowGroup {
             }
             loads.putWhile(() -> System.nanoTime() < due, Duration.ofMillis(1), 1);
             long lastDue = due + Duration.ofSeconds(1).toNanos();
-            long[] gone = new long[1];
+            long[] allRevokedNanos = new long[1];
             LoadResult meanwhile = loads.putWhile(
                     () -> {
                         long now = System.nanoTime();
-                        gone[0] = loads.driver().admin(CALL_LIMIT).leaseCount() == 0 ? now : 0;
-                        return gone[0] == 0 && now - due < LIMIT.toNanos();
+                        allRevokedNanos[0] = loads.driver().admin(CALL_LIMIT).leaseCount() == 0 ? now : 0;
+                        return allRevokedNanos[0] == 0 && now - due < LIMIT.toNanos();
                     },
                     POLL_INTERVAL,
                     IN_FLIGHT);
-            if (gone[0] == 0 && System.nanoTime() - due < LIMIT.toNanos()) {
+            if (allRevokedNanos[0] == 0 && System.nanoTime() - due < LIMIT.toNanos()) {
                 throw new IllegalStateException(
                         "the puts on %s stopped early: %s".formatted(program.name(), meanwhile.errorTexts()));
             }
-            double seconds = ((gone[0] == 0 ? System.nanoTime() : gone[0]) - lastDue) / 1e9;
+            double seconds = ((allRevokedNanos[0] == 0 ? System.nanoTime() : allRevokedNanos[0]) - lastDue) / 1e9;
             seen.add(seconds, before, meanwhile);
-            if (gone[0] == 0) {
+            if (allRevokedNanos[0] == 0) {
                 report.remark(String.format(
                         Locale.ROOT,
                         "%s: %s still had leases after %.0f s of round %d, which counts as that long and was its last",

@@ -39,18 +39,18 @@ record MeasureRow(
         map.put("id", id);
         map.put("measure", what);
         map.put("etcd", etcd.median());
-        map.put("etcd_min", etcd.least());
-        map.put("etcd_max", etcd.most());
+        map.put("etcd_min", etcd.min());
+        map.put("etcd_max", etcd.max());
         map.put("ours", ours.median());
-        map.put("ours_min", ours.least());
-        map.put("ours_max", ours.most());
+        map.put("ours_min", ours.min());
+        map.put("ours_max", ours.max());
         map.put("goal", String.valueOf(goal));
         map.put("met", met());
         return map;
     }
 
     private static String text(Spread spread) {
-        return spread.least() == spread.most()
+        return spread.min() == spread.max()
                 ? String.format(Locale.ROOT, "%.2f", spread.median())
                 : spread.toString();
     }

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Resident memory with 1,000,000 keys of 256 bytes, after gets and puts all over them. */
+/** Measures resident memory with 1,000,000 keys of 256 bytes, after random gets and puts. */
 final class MemoryRows implements RowGroup {
     private static final String ID = "memory-1m";
     private static final int KEYS = 1_000_000;

@@ -25,7 +25,7 @@ final class RateCheck {
             "single --operation=txn --workers=50 --conns=4 --value-bytes=256 --seconds=1",
             "W4 --watchers=100 --workers=20 --ops=20 --shared-prefix");
 
-    private static final double LEAST_RATIO = 0.5;
+    private static final double MIN_RATIO = 0.5;
     private static final int ATTEMPTS = 3;
     private static final Duration WARM_UP_LIMIT = Duration.ofSeconds(4);
 
@@ -54,12 +54,12 @@ final class RateCheck {
         List<Double> low = new ArrayList<>();
         while (low.size() < ATTEMPTS) {
             double found = ratio.getAsDouble();
-            if (found >= LEAST_RATIO) {
+            if (found >= MIN_RATIO) {
                 return null;
             }
             low.add(found);
         }
-        return "ours is %s of etcd's, below %s each time".formatted(low, LEAST_RATIO);
+        return "ours is %s of etcd's, below %s each time".formatted(low, MIN_RATIO);
     }
 
     private double ratio(String workload, PrintWriter out) {

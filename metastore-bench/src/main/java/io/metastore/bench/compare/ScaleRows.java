@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Ten million keys of 100 bytes: throughput against that at ten thousand, memory, and a restart. One server at a time. */
+/**
+ * Measures throughput, memory and restart time with ten million keys, one server at a time. Throughput is compared with
+ * that at ten thousand keys.
+ */
 final class ScaleRows implements RowGroup {
     private static final String ID = "scale-10m";
     private static final int FEW_KEYS = 10_000;

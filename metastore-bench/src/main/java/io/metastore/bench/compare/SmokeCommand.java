@@ -94,7 +94,7 @@ public final class SmokeCommand implements Callable<Integer> {
                         .run(outcome, out);
             }
         } catch (IllegalStateException e) {
-            // The server did not start, or is gone.
+            // The server failed to start or has exited.
             outcome.add("server", String.valueOf(e.getMessage()));
         }
         if (report != null) {

@@ -34,7 +34,7 @@ final class SnapshotRows implements RowGroup {
         try (ClientEventLoop reader = new ClientEventLoop();
                 Comparison comparison =
                         new Comparison(launcher, options, Pairing.ETCD_AND_OURS.sides(launcher), 1, dataset)) {
-            // Only once, as each put makes the store larger.
+            // Warms up only once, because each put makes the store larger.
             comparison.inTurn(0, loads -> ConcurrentPuts.warmUp(loads, options));
             for (int i = 0; i < options.alternations; i++) {
                 List<LoadResult> alone = comparison.inTurn(

@@ -50,7 +50,7 @@ final class SummaryTables {
                 "\n### All rows, worst first\n\n%d of %d rows have a median below 1.0; %d are below 1.0 in every sample.\n\n%s",
                 rows.stream().filter(row -> row.ratio().median() < 1).count(),
                 rows.size(),
-                rows.stream().filter(row -> row.ratio().most() < 1).count(),
+                rows.stream().filter(row -> row.ratio().max() < 1).count(),
                 Markdown.table(columns, lines));
     }
 

@@ -51,7 +51,7 @@ final class TestReport {
         Files.writeString(file, xml);
     }
 
-    /** Without the control characters that XML cannot hold. */
+    /** Escapes markup and removes the control characters that XML does not allow. */
     private static String escape(String text) {
         return text.replaceAll("[\\p{Cntrl}&&[^\\n\\t]]", "")
                 .replace("&", "&amp;")

@@ -93,8 +93,8 @@ record WindowRow(
 
     boolean met() {
         boolean fast = throughputGoal == null || throughputGoal.met(ratio().median());
-        boolean prompt = p99Goal == null || p99Goal.met(p99Ratio().median());
-        return fast && prompt && errors() == 0;
+        boolean latencyMet = p99Goal == null || p99Goal.met(p99Ratio().median());
+        return fast && latencyMet && errors() == 0;
     }
 
     long errors() {
@@ -158,14 +158,14 @@ record WindowRow(
         map.put("id", id);
         map.put("starts", starts.size());
         map.put("ratio", ratio().median());
-        map.put("ratio_min", ratio().least());
-        map.put("ratio_max", ratio().most());
+        map.put("ratio_min", ratio().min());
+        map.put("ratio_max", ratio().max());
         map.put("p99_ratio", p99Ratio().median());
-        map.put("p99_ratio_min", p99Ratio().least());
-        map.put("p99_ratio_max", p99Ratio().most());
+        map.put("p99_ratio_min", p99Ratio().min());
+        map.put("p99_ratio_max", p99Ratio().max());
         map.put("cpu_ratio", cpuRatio().median());
-        map.put("cpu_ratio_min", cpuRatio().least());
-        map.put("cpu_ratio_max", cpuRatio().most());
+        map.put("cpu_ratio_min", cpuRatio().min());
+        map.put("cpu_ratio_max", cpuRatio().max());
         map.put("disturbed", disturbed);
         map.put("goal", String.valueOf(throughputGoal));
         map.put("p99_goal", String.valueOf(p99Goal));

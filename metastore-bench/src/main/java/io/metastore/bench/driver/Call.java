@@ -19,12 +19,12 @@ public record Call(Request request, ResponseCheck check, Continuation next) {
         Call after(Response response);
     }
 
-    /** Returns a last call that only has to succeed. */
+    /** Returns the final call of an operation, whose response is not checked. */
     public static Call of(Request request) {
         return of(request, ResponseCheck.NONE);
     }
 
-    /** Returns a last call. */
+    /** Returns the final call of an operation. */
     public static Call of(Request request, ResponseCheck check) {
         return new Call(request, check, response -> null);
     }

@@ -15,7 +15,7 @@ final class ClosedLoop implements Pace {
 
     @Override
     public void free(Worker worker, long nowNanos) {
-        if (worker.begun() < operationsPerWorker) {
+        if (worker.started() < operationsPerWorker) {
             worker.begin(nowNanos);
         } else {
             pool.workerDone();

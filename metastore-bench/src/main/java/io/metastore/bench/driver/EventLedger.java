@@ -20,7 +20,7 @@ public final class EventLedger implements Watchers.EventCheck {
     private final int[] delivered;
     private final Histogram sincePut = Latency.newHistogram();
     private final Histogram sinceAck = Latency.newHistogram();
-    private int begun;
+    private int started;
     private long expected;
     private long missing;
     private long beforeAck;
@@ -46,14 +46,14 @@ public final class EventLedger implements Watchers.EventCheck {
     }
 
     int begin(long dueNanos) {
-        int slot = begun % putNanos.length;
+        int slot = started % putNanos.length;
         putNanos[slot] = dueNanos;
         ackNanos[slot] = 0;
         delivered[slot] = 0;
-        if (begun == 0) {
+        if (started == 0) {
             firstNanos = dueNanos;
         }
-        return begun++;
+        return started++;
     }
 
     void acknowledged(int put, long nowNanos) {
@@ -69,7 +69,7 @@ public final class EventLedger implements Watchers.EventCheck {
     }
 
     boolean event(int put, long nowNanos) {
-        if (put < 0 || put >= begun || begun - put > putNanos.length) {
+        if (put < 0 || put >= started || started - put > putNanos.length) {
             return false;
         }
         int slot = put % putNanos.length;

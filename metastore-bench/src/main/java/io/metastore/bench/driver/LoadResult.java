@@ -22,9 +22,9 @@ public record LoadResult(
         Map<String, Object> more) {
 
     /** The key in {@link #more} for the longest time without a successful put, in milliseconds. */
-    public static final String LONGEST_SILENCE = "longest_silence_ms";
+    public static final String LONGEST_STALL = "longest_silence_ms";
 
-    private static final double LEAST_SHOWN_MICROS = 0.05;
+    private static final double MIN_SHOWN_MICROS = 0.05;
 
     public LoadResult {
         errorTexts = Map.copyOf(errorTexts);
@@ -138,7 +138,7 @@ public record LoadResult(
                 clientMicrosPerOperation(),
                 cpu.foreignShare() * 100);
         threadMicrosPerOperation().forEach((thread, micros) -> {
-            if (micros >= LEAST_SHOWN_MICROS) {
+            if (micros >= MIN_SHOWN_MICROS) {
                 line(text, "    %-15s %.2f", thread, micros);
             }
         });

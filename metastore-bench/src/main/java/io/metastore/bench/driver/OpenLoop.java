@@ -15,8 +15,8 @@ final class OpenLoop implements Pace {
     private final long operations;
     private final ArrayDeque<Worker> idle = new ArrayDeque<>();
     private long startNanos;
-    /** Number of operations begun. */
-    private long begun;
+    /** The number of operations started. */
+    private long started;
 
     private boolean stopped;
 
@@ -34,10 +34,10 @@ final class OpenLoop implements Pace {
 
     @Override
     public void free(Worker worker, long nowNanos) {
-        if (begun == operations) {
+        if (started == operations) {
             pool.workerDone();
-        } else if (due(begun) - nowNanos <= 0) {
-            worker.begin(due(begun++));
+        } else if (due(started) - nowNanos <= 0) {
+            worker.begin(due(started++));
         } else {
             idle.add(worker);
         }
@@ -48,15 +48,15 @@ final class OpenLoop implements Pace {
             return;
         }
         long now = System.nanoTime();
-        while (!idle.isEmpty() && begun < operations && due(begun) - now <= 0) {
-            idle.remove().begin(due(begun++));
+        while (!idle.isEmpty() && started < operations && due(started) - now <= 0) {
+            idle.remove().begin(due(started++));
         }
         pool.flush();
-        if (begun == operations) {
+        if (started == operations) {
             stop();
             return;
         }
-        pool.schedule(this::tick, Math.max(MIN_TICK_NANOS, due(begun) - now));
+        pool.schedule(this::tick, Math.max(MIN_TICK_NANOS, due(started) - now));
     }
 
     private long due(long number) {
@@ -66,7 +66,7 @@ final class OpenLoop implements Pace {
     @Override
     public long overdue() {
         long sinceStart = System.nanoTime() - startNanos;
-        return Math.min(operations, (long) (sinceStart / nanosPerOperation)) - begun;
+        return Math.min(operations, (long) (sinceStart / nanosPerOperation)) - started;
     }
 
     @Override

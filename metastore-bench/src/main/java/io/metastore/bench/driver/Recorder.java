@@ -52,7 +52,7 @@ public final class Recorder {
         return Latency.of(operations);
     }
 
-    public boolean saw(CallKind kind) {
+    public boolean hasRecorded(CallKind kind) {
         return calls.containsKey(kind);
     }
 

@@ -12,9 +12,9 @@ import java.util.Map;
 
 /** Records throughput, latency and server CPU in short intervals. Driving thread only. */
 final class Timeline {
-    private static final Duration LEAST = Duration.ofMillis(200);
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(200);
     /** The interval for a run of unknown duration. */
-    private static final Duration USUAL = Duration.ofMillis(500);
+    private static final Duration DEFAULT_INTERVAL = Duration.ofMillis(500);
 
     private static final int INTERVALS = 60;
     private static final int MAX_INTERVALS = 1_000;
@@ -29,8 +29,8 @@ final class Timeline {
 
     Timeline(LoadTarget target, EtcdClient client, Recorder recorder, Plan plan, CpuSample start) {
         Duration share = plan.time().dividedBy(INTERVALS);
-        Duration step = plan.endsByTime() ? share : USUAL;
-        this.stepNanos = Math.max(LEAST.toNanos(), step.toNanos());
+        Duration step = plan.endsByTime() ? share : DEFAULT_INTERVAL;
+        this.stepNanos = Math.max(MIN_INTERVAL.toNanos(), step.toNanos());
         this.target = target;
         this.client = client;
         this.recorder = recorder;

@@ -11,7 +11,7 @@ final class Worker implements Caller.Callback {
     private final WorkerPool pool;
     private final Caller caller;
     private final Script script;
-    private long begun;
+    private long started;
     private @Nullable Call current;
     private long operationNanos;
     private long callNanos;
@@ -22,13 +22,13 @@ final class Worker implements Caller.Callback {
         this.script = script;
     }
 
-    long begun() {
-        return begun;
+    long started() {
+        return started;
     }
 
     /** Starts the next operation. Its latency counts from the time at which it was due. */
     void begin(long dueNanos) {
-        Call first = script.operation(begun++, dueNanos);
+        Call first = script.operation(started++, dueNanos);
         operationNanos = dueNanos;
         if (first == null) {
             pool.workerDone();

@@ -14,7 +14,7 @@ import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 
-/** Calls of the KV service over one channel; each returns when it is answered. */
+/** Blocking calls to the KV service over one channel. */
 final class Calls {
     private final KVGrpc.KVBlockingStub kv;
 
@@ -30,7 +30,7 @@ final class Calls {
         return kv.put(request);
     }
 
-    /** Linearizable. */
+    /** Performs a linearizable read. */
     RangeResponse get(ByteString key) {
         return kv.range(RangeRequest.newBuilder().setKey(key).build());
     }

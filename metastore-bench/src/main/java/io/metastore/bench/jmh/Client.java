@@ -10,8 +10,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.infra.ThreadParams;
 
 /**
- * One thread that calls a {@link Member}, one call at a time. JMH makes one for each parameter that asks for it, also within
- * a thread: two that count do not know of each other.
+ * The per-thread client of a {@link Member}. JMH may create several instances for one thread, each with its own
+ * counter.
  */
 @State(Scope.Thread)
 public class Client {
@@ -37,7 +37,7 @@ public class Client {
         return calls;
     }
 
-    /** 0, 1, 2 and so on. */
+    /** Returns the next sequence number, starting at 0. */
     long next() {
         return count++;
     }
@@ -46,7 +46,7 @@ public class Client {
         return random.nextInt(bound);
     }
 
-    /** A key that no thread has used before, if no other client of this thread has the prefix. */
+    /** Returns an unused key. Clients of the same thread must use different prefixes. */
     ByteString newKey(String prefix) {
         return ownKey(prefix, next());
     }

@@ -12,7 +12,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Threads;
 
-/** Keys and transactions through gRPC and the raft log: one thread calls, or as many as the benchmark says. */
+/** Benchmarks KV requests through gRPC and the Raft log, with one thread unless a method specifies more. */
 public class KvBenchmark extends Measured {
     private static final int RANGE_KEYS = 100;
     private static final int MIXED_KEYS = 100;
@@ -21,7 +21,7 @@ public class KvBenchmark extends Measured {
     private static final RangeRequest RANGE = Requests.directory("bench/range/", 0);
     private static final RangeRequest TEN_MIXED = Requests.directory("bench/mixed/", 10);
 
-    /** What is there to be read. */
+    /** Preloads the keys that the benchmarks read. */
     @State(Scope.Benchmark)
     public static class Filled {
         @Setup(Level.Trial)
@@ -40,9 +40,9 @@ public class KvBenchmark extends Measured {
         }
     }
 
-    /** A key for each delete, put off the clock. With several threads the puts of the others are part of the load. */
+    /** Creates a key before each delete, outside the timed section. These puts still compete with other threads. */
     @State(Scope.Thread)
-    public static class Doomed {
+    public static class ExistingKey {
         private ByteString key = ByteString.EMPTY;
 
         @Setup(Level.Invocation)
@@ -52,65 +52,65 @@ public class KvBenchmark extends Measured {
         }
     }
 
-    /** New keys. */
+    /** Puts a new key. */
     @Benchmark
     public Object put(Client client) {
         return client.calls().put(client.newKey("bench/put/"), VALUE);
     }
 
-    /** Every thread counts over the same thousand keys. */
+    /** All threads overwrite the same 1,000 keys. */
     @Benchmark
     @Threads(PARALLEL)
     public Object putContended(Client client) {
         return client.calls().put(Requests.key("bench/contended/", client.next() % KEYS), VALUE);
     }
 
-    /** Every thread counts over a thousand keys of its own. */
+    /** Each thread overwrites its own 1,000 keys. */
     @Benchmark
     @Threads(PARALLEL)
     public Object putDisjoint(Client client) {
         return client.calls().put(client.ownKey("bench/disjoint/", client.next() % KEYS), VALUE);
     }
 
-    /** Linearizable, over a thousand keys. */
+    /** Performs a linearizable read of one of 1,000 keys. */
     @Benchmark
     public Object get(Client client, Filled filled) {
         return client.calls().get(Requests.key("bench/get/", client.next() % KEYS));
     }
 
-    /** As {@link #get}, by several threads. */
+    /** Runs {@link #get} on several threads. */
     @Benchmark
     @Threads(PARALLEL)
     public Object getParallel(Client client, Filled filled) {
         return client.calls().get(Requests.key("bench/get/", client.next() % KEYS));
     }
 
-    /** A key that exists. */
+    /** Deletes an existing key. */
     @Benchmark
-    public Object delete(Client client, Doomed doomed) {
-        return client.calls().delete(doomed.key);
+    public Object delete(Client client, ExistingKey existing) {
+        return client.calls().delete(existing.key);
     }
 
-    /** A hundred keys with their values, linearizable. */
+    /** Performs a linearizable read of 100 keys with their values. */
     @Benchmark
     public Object range(Client client, Filled filled) {
         return client.calls().range(RANGE);
     }
 
-    /** Creates a key if it is absent, which it is. */
+    /** Runs a create-if-absent transaction that always succeeds. */
     @Benchmark
     public Object txn(Client client) {
         return client.calls().txn(Requests.create(client.newKey("bench/txn/"), VALUE));
     }
 
-    /** All threads try to create the same keys in the same order: one wins, the others read. */
+    /** All threads try to create the same keys in the same order. One creates each key, and the rest read it. */
     @Benchmark
     @Threads(PARALLEL)
     public Object txnContended(Client client) {
         return client.calls().txn(Requests.create(Requests.key("bench/txn-contended/", client.next()), VALUE));
     }
 
-    /** Of ten calls five gets, three puts, a delete and a range of ten keys; over a hundred keys. */
+    /** Mixes 50 % gets, 30 % puts, 10 % deletes and 10 % ranges of ten keys, over 100 keys. */
     @Benchmark
     public Object mixed(Client client, Filled filled) {
         ByteString key = Requests.key("bench/mixed/", client.random(MIXED_KEYS));
@@ -122,7 +122,7 @@ public class KvBenchmark extends Measured {
         };
     }
 
-    /** A third each of gets, puts, and deletes with a put after them (one operation); over a thousand shared keys. */
+    /** Mixes gets, puts and delete-then-put pairs equally, over 1,000 shared keys. A pair counts as one operation. */
     @Benchmark
     @Threads(HIGH)
     public Object highConcurrency(Client client, Filled filled) {

@@ -9,12 +9,12 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** Leases. */
+/** Benchmarks the Lease service. */
 public class LeaseBenchmark extends Measured {
     private static final LeaseGrantRequest GRANT =
             LeaseGrantRequest.newBuilder().setTTL(60).build();
 
-    /** A thread's way to the lease service. */
+    /** A per-thread stub for the Lease service. */
     @State(Scope.Thread)
     public static class Leases {
         private LeaseGrpc.LeaseBlockingStub stub;

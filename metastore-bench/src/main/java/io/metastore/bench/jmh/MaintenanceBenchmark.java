@@ -14,10 +14,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.infra.ThreadParams;
 
-/** What operators call. */
+/** Benchmarks status, hash and compaction requests. */
 public class MaintenanceBenchmark extends Measured {
 
-    /** A thousand keys. */
+    /** Preloads 1,000 keys. */
     @State(Scope.Benchmark)
     public static class Filled {
         @Setup(Level.Trial)
@@ -29,7 +29,7 @@ public class MaintenanceBenchmark extends Measured {
         }
     }
 
-    /** A thread's way to the maintenance service. */
+    /** A per-thread stub for the Maintenance service. */
     @State(Scope.Thread)
     public static class Maintenance {
         private MaintenanceGrpc.MaintenanceBlockingStub stub;
@@ -40,7 +40,7 @@ public class MaintenanceBenchmark extends Measured {
         }
     }
 
-    /** A revision for each compaction, made off the clock by a put. */
+    /** Creates a revision before each compaction, outside the timed section. */
     @State(Scope.Thread)
     public static class Head {
         private long revision;
@@ -72,13 +72,13 @@ public class MaintenanceBenchmark extends Measured {
         return maintenance.stub.status(StatusRequest.getDefaultInstance());
     }
 
-    /** The hash of a thousand keys. */
+    /** Hashes 1,000 keys. */
     @Benchmark
     public Object hashKv(Maintenance maintenance, Filled filled) {
         return maintenance.stub.hashKV(HashKVRequest.getDefaultInstance());
     }
 
-    /** Up to the newest revision, one above the last; the erasing goes on behind it. */
+    /** Compacts one revision. The old data is removed in the background. */
     @Benchmark
     @Threads(1)
     public Object compact(Client client, Head head) {

@@ -18,20 +18,20 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** A member in this JVM with a synced raft log, on a directory of its own, and channels to it. */
+/** An embedded member with a temporary data directory, and client channels to it. */
 @State(Scope.Benchmark)
 public class Member {
-    private static final int MAX_ANSWER_BYTES = 64 << 20;
+    private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
-    /** Where the state is kept: {@code rocksdb} or {@code memory}. The raft log is on disk, and synced, in both. */
+    /** The storage engine. The Raft log is fsynced with either one. */
     @Param({"rocksdb", "memory"})
     public String engine = "rocksdb";
 
-    /** How calls get there: {@code loopback} (TCP), or {@code inprocess}, without sockets and frames. */
+    /** {@code loopback} uses TCP; {@code inprocess} bypasses sockets and HTTP/2. */
     @Param({"loopback", "inprocess"})
     public String transport = "loopback";
 
-    /** Channels that the threads share. */
+    /** The number of channels that the threads share. */
     @Param("1")
     public int connections = 1;
 
@@ -46,7 +46,7 @@ public class Member {
                 .name("jmh")
                 .dataDir(directory)
                 .engine(StorageEngine.valueOf(engine.toUpperCase(Locale.ROOT)))
-                // Else a long run with large values would measure how writes are refused.
+                // A long run with large values would exceed the quota and measure rejected writes.
                 .option(Flag.QUOTA_BACKEND_BYTES, "-1")
                 .build()
                 .start();
@@ -62,13 +62,13 @@ public class Member {
                 NettyChannelBuilder.forTarget(server.clientEndpoints().get(0))
                         .usePlaintext()
                         .directExecutor()
-                        .maxInboundMessageSize(MAX_ANSWER_BYTES)
+                        .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                         .build();
             default -> throw new IllegalArgumentException("transport " + transport + ": inprocess or loopback");
         };
     }
 
-    /** The channel of a thread: threads are dealt out to the connections in turn. */
+    /** Assigns channels to threads round-robin. */
     ManagedChannel channel(int thread) {
         return channels.get(thread % channels.size());
     }

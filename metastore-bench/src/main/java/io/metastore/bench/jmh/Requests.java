@@ -8,12 +8,12 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import java.nio.charset.StandardCharsets;
 
-/** What the benchmarks of the member and those of the store ask for alike. */
+/** Requests that the member and store benchmarks share. */
 final class Requests {
-    /** Keys that reads go to. */
+    /** The number of keys that are read. */
     static final int KEYS = 1_000;
 
-    /** 15 bytes. */
+    /** A value of 15 bytes. */
     static final ByteString VALUE = ByteString.copyFrom("benchmark-value", StandardCharsets.US_ASCII);
 
     private Requests() {}
@@ -26,7 +26,7 @@ final class Requests {
         return PutRequest.newBuilder().setKey(key).setValue(value).build();
     }
 
-    /** All keys of a prefix that ends with {@code /}; a limit of 0 is none. */
+    /** Selects all keys with a prefix that ends in {@code /}. A limit of 0 means no limit. */
     static RangeRequest directory(String prefix, long limit) {
         String end = prefix.substring(0, prefix.length() - 1) + (char) ('/' + 1);
         return RangeRequest.newBuilder()
@@ -36,7 +36,7 @@ final class Requests {
                 .build();
     }
 
-    /** A put if the key is absent, else a get. */
+    /** Returns a transaction that puts the key if it is absent and reads it otherwise. */
     static TxnRequest create(ByteString key, ByteString value) {
         return TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()

@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Where benchmarks keep their data: {@code -Dmetastore.bench.dir=…}, by default {@code target} here, not a RAM disk. */
+/**
+ * Temporary data directories under {@code -Dmetastore.bench.dir}. The default is {@code target}, because the system's
+ * temporary directory may be a RAM disk.
+ */
 final class Scratch {
     private Scratch() {}
 

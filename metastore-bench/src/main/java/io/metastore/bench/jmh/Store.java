@@ -19,14 +19,14 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * A state machine with a thousand keys, new in each iteration, so that history does not pile up from one to the next. It
- * has one writer: each thread has a store of its own, or it is {@link Shared} with readers.
+ * A state machine with 1,000 keys, recreated for each iteration so that history does not accumulate. It allows one
+ * writer, so it is either per thread or {@link Shared} with readers.
  */
 @State(Scope.Thread)
 public class Store {
     private static final long TERM = 1;
 
-    /** {@code rocksdb} or {@code memory}. Neither syncs: durable is the raft log, which is not here. */
+    /** The storage engine. Neither fsyncs, because durability comes from the Raft log, which is not involved here. */
     @Param({"rocksdb", "memory"})
     public String engine = "rocksdb";
 
@@ -59,7 +59,7 @@ public class Store {
         commit();
     }
 
-    /** Into the open batch. */
+    /** Adds the command to the open batch. */
     Outcome apply(Command command) {
         return state.apply(command, index + 1, TERM).orThrow();
     }
@@ -69,7 +69,7 @@ public class Store {
         state.commit(++index, TERM);
     }
 
-    /** 0, 1, 2 and so on. */
+    /** Returns the next sequence number, starting at 0. */
     long next() {
         return count++;
     }

@@ -15,8 +15,8 @@ import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 
 /**
- * The state machine alone: no gRPC, no raft, no sync. Its writer is one thread, as on a member; with {@code -t} above 1,
- * benchmarks without readers have a store a thread. Figures are means: some operations are too short to time one by one.
+ * Benchmarks the state machine without gRPC, Raft or fsync. Each writer thread has its own store. Results are means,
+ * because some operations are too short to time individually.
  */
 @BenchmarkMode(Mode.AverageTime)
 public class StoreBenchmark extends Measured {
@@ -24,13 +24,13 @@ public class StoreBenchmark extends Measured {
     private static final int RANGE_KEYS = 100;
     private static final RangeQuery RANGE = RangeQuery.fromRequest(Requests.directory("bench/store/", RANGE_KEYS));
 
-    /** One overwrite, one engine write, one publication. */
+    /** Overwrites one key and commits. */
     @Benchmark
     public Object put(Store store) {
         return putAndCommit(store);
     }
 
-    /** A new key, created by a compare. */
+    /** Runs a create-if-absent transaction on a new key. */
     @Benchmark
     public Object txn(Store store) {
         Object outcome = store.apply(new Command.Txn(Requests.create(Requests.key("bench/txn/", store.next()), VALUE)));
@@ -38,7 +38,7 @@ public class StoreBenchmark extends Measured {
         return outcome;
     }
 
-    /** A thousand overwrites that share an engine write and a publication; the figure is for one. */
+    /** Commits 1,000 overwrites in one batch. The result is per overwrite. */
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void batch(Store store) {
@@ -48,13 +48,13 @@ public class StoreBenchmark extends Measured {
         store.commit();
     }
 
-    /** One key of a thousand. */
+    /** Reads one of 1,000 keys. */
     @Benchmark
     public Object get(Store store) {
         return get(store, store.next() % KEYS);
     }
 
-    /** A hundred keys with their values. */
+    /** Reads 100 keys with their values. */
     @Benchmark
     public Object range(Store store) {
         return store.reads().range(RANGE);

@@ -11,11 +11,11 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** What a value's size costs. */
+/** Benchmarks puts and gets by value size. */
 public class ValueSizeBenchmark extends Measured {
     private static final int KEYS = 16;
 
-    /** The value, and that many keys that have it. */
+    /** A value of the selected size, and preloaded keys that hold it. */
     @State(Scope.Benchmark)
     public static class Value {
         @Param({"100", "10240", "1048576"})
@@ -40,7 +40,7 @@ public class ValueSizeBenchmark extends Measured {
             }
         }
 
-        /** Old versions go, and it is waited for: megabytes of history would fill the heap of the memory engine. */
+        /** Compacts physically, because the history of large values would fill the memory engine's heap. */
         @TearDown(Level.Iteration)
         public void compact(Member member) {
             Calls calls = new Calls(member.channel(0));
@@ -54,13 +54,13 @@ public class ValueSizeBenchmark extends Measured {
         }
     }
 
-    /** Over sixteen keys of each thread. */
+    /** Each thread overwrites its own 16 keys. */
     @Benchmark
     public Object put(Client client, Value value) {
         return client.calls().put(client.ownKey("bench/large/", client.next() % KEYS), value.value);
     }
 
-    /** Linearizable, over sixteen keys. */
+    /** Performs a linearizable read of one of 16 keys. */
     @Benchmark
     public Object get(Client client, Value value) {
         return client.calls().get(Requests.key("bench/read/", client.next() % KEYS));

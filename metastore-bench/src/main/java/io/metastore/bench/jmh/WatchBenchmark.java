@@ -9,10 +9,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** From a put to its event. */
+/** Benchmarks the latency from a put to its watch event. */
 public class WatchBenchmark extends Measured {
 
-    /** A thread's stream. */
+    /** A per-thread watch stream. */
     @State(Scope.Thread)
     public static class Stream {
         private WatchCall call;
@@ -28,9 +28,9 @@ public class WatchBenchmark extends Measured {
         }
     }
 
-    /** A thread's watch that stays, on a key of its own. */
+    /** A long-lived watch on a key that only this thread writes. */
     @State(Scope.Thread)
-    public static class Standing {
+    public static class OpenWatch {
         private ByteString key = ByteString.EMPTY;
         private WatchCall call;
 
@@ -47,21 +47,21 @@ public class WatchBenchmark extends Measured {
         }
     }
 
-    /** Watches a new key, puts it, gets the event, cancels the watch; on a stream that stays open. */
+    /** Watches a new key, puts it, receives the event and cancels the watch. The stream stays open. */
     @Benchmark
     public Object roundTrip(Client client, Stream stream) throws InterruptedException {
         ByteString key = client.newKey("bench/watch/");
         long id = stream.call.watch(key);
         client.calls().put(key, Requests.VALUE);
-        WatchResponse told = stream.call.event();
+        WatchResponse response = stream.call.event();
         stream.call.cancel(id);
-        return told;
+        return response;
     }
 
     /** Puts a key that is watched, and gets the event. */
     @Benchmark
-    public Object event(Client client, Standing standing) throws InterruptedException {
-        client.calls().put(standing.key, Requests.VALUE);
-        return standing.call.event();
+    public Object event(Client client, OpenWatch openWatch) throws InterruptedException {
+        client.calls().put(openWatch.key, Requests.VALUE);
+        return openWatch.call.event();
     }
 }

@@ -18,14 +18,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch stream, on which watches come and go. A stream a watch would not do: a server ends connections that cancel
- * many calls. One thread calls; what it has not taken is queued, an event a put.
+ * A watch stream that one thread reuses for many watches, because servers close connections that cancel many streams.
+ * Responses are queued until that thread takes them.
  */
 final class WatchCall implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
-    private final BlockingQueue<Supplier<WatchResponse>> told = new LinkedBlockingQueue<>();
-    // Set by gRPC within open.
+    private final BlockingQueue<Supplier<WatchResponse>> responses = new LinkedBlockingQueue<>();
+    // gRPC sets this field while the stream is being opened.
     private @Nullable ClientCallStreamObserver<WatchRequest> requests;
 
     private WatchCall() {}
@@ -36,7 +36,7 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
         return call;
     }
 
-    /** Returns the id of the watch when the server has answered that it watches. */
+    /** Creates a watch, waits for the server's confirmation and returns the watch ID. */
     long watch(ByteString key) throws InterruptedException {
         requests()
                 .onNext(WatchRequest.newBuilder()
@@ -49,7 +49,7 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
         return response.getWatchId();
     }
 
-    /** Returns when the server has answered that it watches no more. */
+    /** Cancels the watch and waits for the server's confirmation. */
     void cancel(long id) throws InterruptedException {
         requests()
                 .onNext(WatchRequest.newBuilder()
@@ -75,10 +75,10 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     private WatchResponse take() throws InterruptedException {
-        Supplier<WatchResponse> next = told.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        Supplier<WatchResponse> next = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (next == null) {
             throw new IllegalStateException(
-                    String.format(Locale.ROOT, "no watch response within %d s", PATIENCE_SECONDS));
+                    String.format(Locale.ROOT, "no watch response within %d s", TIMEOUT_SECONDS));
         }
         return next.get();
     }
@@ -90,24 +90,24 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
 
     @Override
     public void onNext(WatchResponse response) {
-        told.add(() -> response);
+        responses.add(() -> response);
     }
 
     @Override
     public void onError(Throwable why) {
-        told.add(() -> {
+        responses.add(() -> {
             throw new IllegalStateException("the watch failed", why);
         });
     }
 
     @Override
     public void onCompleted() {
-        told.add(() -> {
+        responses.add(() -> {
             throw new IllegalStateException("the server ended the watch");
         });
     }
 
-    /** Cancels: a stream that is only half closed goes on being told. */
+    /** Cancels the stream, because a half-closed stream keeps receiving events. */
     @Override
     public void close() {
         requests().cancel("seen enough", null);

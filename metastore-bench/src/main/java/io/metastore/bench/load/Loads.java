@@ -65,7 +65,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
         return measure("put", window, this::randomPut);
     }
 
-    /** Puts while the condition holds, and reports {@link LoadResult#LONGEST_SILENCE}. */
+    /** Puts while the condition holds, and reports {@link LoadResult#LONGEST_STALL}. */
     public LoadResult putWhile(BooleanSupplier condition, Duration pollInterval, int inFlight) {
         Plan plan = new Plan(inFlight, 0, Duration.ofHours(1), 0);
         List<Script> scripts = Collections.nCopies(inFlight, (number, startNanos) -> randomPut());
@@ -73,7 +73,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
                 .whileTrue(condition, pollInterval)
                 .run("put", scripts));
         return phase.toResult(target().memory())
-                .with(Map.of(LoadResult.LONGEST_SILENCE, phase.recorder().longestGapNanos() / 1e6));
+                .with(Map.of(LoadResult.LONGEST_STALL, phase.recorder().longestGapNanos() / 1e6));
     }
 
     public LoadResult gatewayPut(Window window) {

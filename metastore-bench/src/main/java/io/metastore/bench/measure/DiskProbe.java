@@ -9,7 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import org.HdrHistogram.Histogram;
 
-/** How long the disk takes to make 4 KiB at the end of a growing file durable. */
+/** Measures the latency of appending 4 KiB to a file and fsyncing it. */
 public final class DiskProbe {
     private static final Duration LIMIT = Duration.ofSeconds(10);
 

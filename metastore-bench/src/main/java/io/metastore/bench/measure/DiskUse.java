@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * What one disk was made to write so far, by whomever. What the kernel charges to a process will not do: it counts whole
- * page-cache units, which for a small change in a large preallocated file is a hundred times what is written.
+ * The cumulative I/O of a block device, by all processes. Per-process counters are unsuitable: they count whole
+ * page-cache folios, which overstates a small write to a preallocated file a hundredfold.
  */
 public record DiskUse(long writtenBytes, long writes, long flushes, long readBytes) {
     private static final int SECTOR_BYTES = 512;
@@ -16,7 +16,7 @@ public record DiskUse(long writtenBytes, long writes, long flushes, long readByt
     private static final int SECTORS_WRITTEN = 9;
     private static final int FLUSHES = 18;
 
-    /** Of the disk that holds the file; empty if that is not a disk of its own, as with overlays. */
+    /** Returns the counters of the file's device; empty if there are none, as on overlay file systems. */
     public static Optional<DiskUse> of(Path file) throws IOException {
         return parse(
                 ProcessUsage.read(Path.of("/proc/diskstats")),

@@ -19,8 +19,8 @@ public final class Numbers {
 
     /** Formats the median, followed by the range if there is one. */
     public static String text(Spread spread) {
-        return spread.least() == spread.most()
+        return spread.min() == spread.max()
                 ? text(spread.median())
-                : "%s (%s..%s)".formatted(text(spread.median()), text(spread.least()), text(spread.most()));
+                : "%s (%s..%s)".formatted(text(spread.median()), text(spread.min()), text(spread.max()));
     }
 }

@@ -7,12 +7,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** CPU time, of the whole and of its threads, and resident memory of one process. */
+/** Reads the CPU time and resident memory of a process. */
 public final class ProcessUsage {
-    /** The kernel reports CPU time to programs in hundredths of a second, whatever its own clock is. */
+    /** Linux reports CPU time in hundredths of a second, regardless of its timer frequency. */
     private static final long NANOS_PER_TICK = 10_000_000;
 
-    /** Resident memory now, the part of it that is not file pages, and the most there ever was. */
+    /** The current RSS, its anonymous part, and the peak RSS. */
     public record Memory(long residentBytes, long anonymousBytes, long peakBytes) {
         public static final Memory UNKNOWN = new Memory(0, 0, 0);
 
@@ -26,12 +26,12 @@ public final class ProcessUsage {
 
     private ProcessUsage() {}
 
-    /** User and system time of all threads that the process has or had. */
+    /** Returns the user and system time of the process. */
     public static long cpuNanos(long pid) {
         return parseCpuNanos(read(Path.of("/proc", Long.toString(pid), "stat")));
     }
 
-    /** As {@link #cpuNanos}, of the threads that there are now, by their names without numbers at the end. */
+    /** Returns the CPU time of the live threads, grouped by name without a numeric suffix. */
     public static Map<String, Long> threadNanos(long pid) {
         Map<String, Long> threads = new HashMap<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
@@ -40,7 +40,7 @@ public final class ProcessUsage {
                     String stat = Files.readString(task.resolve("stat"));
                     threads.merge(parseRole(stat), parseCpuNanos(stat), Long::sum);
                 } catch (IOException gone) {
-                    // The thread has ended since the directory was read.
+                    // The thread exited after the directory was listed.
                 }
             }
         } catch (IOException e) {
@@ -59,7 +59,7 @@ public final class ProcessUsage {
     }
 
     static long parseCpuNanos(String stat) {
-        // The name in parentheses may itself hold blanks and parentheses.
+        // The name in parentheses may itself contain spaces and parentheses.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) * NANOS_PER_TICK;
     }

@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.Locale;
 
 /** The median, minimum and maximum of a sample. */
-public record Spread(double median, double least, double most) {
+public record Spread(double median, double min, double max) {
     public static final Spread NONE = new Spread(0, 0, 0);
 
     public static Spread of(double... numbers) {
@@ -25,6 +25,6 @@ public record Spread(double median, double least, double most) {
 
     @Override
     public String toString() {
-        return String.format(Locale.ROOT, "%.2f (%.2f..%.2f)", median, least, most);
+        return String.format(Locale.ROOT, "%.2f (%.2f..%.2f)", median, min, max);
     }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** How far the ratios to etcd's rates differ between two runs: of one build that is chance, of two also what was changed. */
+/** Compares the throughput ratios of two reports. For the same build, the differences are measurement noise. */
 final class Agreement {
     private static final int TOLERANCE_PERCENT = 15;
 
@@ -34,7 +34,7 @@ final class Agreement {
 
     private Agreement() {}
 
-    /** A table of the rows that both have, the farthest apart first; their count; and the rows that one run lacks. */
+    /** Renders the common rows, largest difference first, and lists the rows that only one report has. */
     static String of(Recording earlier, Recording later) {
         Map<String, Comparison> alone = new LinkedHashMap<>();
         Comparisons.rates(earlier).forEach(rate -> alone.put(rate.row(), rate));

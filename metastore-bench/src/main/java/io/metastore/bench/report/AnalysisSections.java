@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What the figures say when they are put beside each other, and what the server took for them. */
+/** Renders the report's analysis, its comparison with etcd, and resource usage. */
 final class AnalysisSections {
-    private static final int MOST_NAMED = 12;
+    private static final int MAX_LISTED_ROWS = 12;
 
     private AnalysisSections() {}
 
@@ -67,7 +67,7 @@ final class AnalysisSections {
                 String.join(
                         ", ",
                         chosen.stream()
-                                .limit(MOST_NAMED)
+                                .limit(MAX_LISTED_ROWS)
                                 .map(Comparisons.Comparison::text)
                                 .toList())));
         return lines;
@@ -199,57 +199,57 @@ final class AnalysisSections {
                 both(recording, c -> figure(recording, c, perSecond("disk_flushes"))));
     }
 
-    private interface Said {
-        String of(String contender);
+    private interface ServerText {
+        String of(String server);
     }
 
-    private static String both(Recording recording, Said said) {
+    private static String both(Recording recording, ServerText text) {
         return "MetaStore %s; etcd %s"
                 .formatted(
-                        said.of(Recording.OURS),
+                        text.of(Recording.OURS),
                         recording.has(Recording.ETCD)
-                                ? said.of(Recording.ETCD)
-                                : "not measured: " + recording.whyNot("", Recording.ETCD));
+                                ? text.of(Recording.ETCD)
+                                : "not measured: " + recording.missingReason("", Recording.ETCD));
     }
 
     private static Figure perSecond(String detail) {
         return Figure.detail(detail).per(Figure.SECONDS);
     }
 
-    private static String figure(Recording recording, String contender, Figure figure) {
-        return MeasureTable.cell(recording, "w2", contender, figure);
+    private static String figure(Recording recording, String server, Figure figure) {
+        return MeasureTable.cell(recording, "w2", server, figure);
     }
 
-    private static String resource(Recording recording, String contender, String when, String name, double factor) {
+    private static String resource(Recording recording, String server, String when, String name, double factor) {
         return recording
-                .resource(contender, when, name)
+                .resource(server, when, name)
                 .map(value -> Numbers.text(value * factor))
                 .orElse("not measured: its process is not known");
     }
 
-    private static String growth(Recording recording, String contender) {
-        Optional<Double> before = recording.resource(contender, "before", "rss_bytes");
-        Optional<Double> after = recording.resource(contender, "after", "rss_bytes");
+    private static String growth(Recording recording, String server) {
+        Optional<Double> before = recording.resource(server, "before", "rss_bytes");
+        Optional<Double> after = recording.resource(server, "after", "rss_bytes");
         return before.isPresent() && after.isPresent()
                 ? "%s MiB more after all rows than after the warm-up"
                         .formatted(Numbers.text((after.get() - before.get()) / 1048576))
                 : "not measured: its process is not known";
     }
 
-    private static String collections(Recording recording, String contender) {
-        Optional<Double> pauses = recording.resource(contender, "after", "gc_pauses");
-        Optional<Double> total = recording.resource(contender, "after", "gc_pause_ms");
-        Optional<Double> longest = recording.resource(contender, "after", "gc_longest_ms");
+    private static String collections(Recording recording, String server) {
+        Optional<Double> pauses = recording.resource(server, "after", "gc_pauses");
+        Optional<Double> total = recording.resource(server, "after", "gc_pause_ms");
+        Optional<Double> longest = recording.resource(server, "after", "gc_longest_ms");
         return pauses.isPresent() && total.isPresent() && longest.isPresent()
                 ? "%s pauses of %s ms in all, the longest %s ms"
                         .formatted(Numbers.text(pauses.get()), Numbers.text(total.get()), Numbers.text(longest.get()))
                 : "not measured: the server was running before";
     }
 
-    private static String peakCores(Recording recording, String contender) {
-        return Timelines.values(recording, "w2", contender, "server_cores").stream()
+    private static String peakCores(Recording recording, String server) {
+        return Timelines.values(recording, "w2", server, "server_cores").stream()
                 .max(Comparator.naturalOrder())
                 .map(cores -> Numbers.text(cores) + " cores in an interval of the sustained load")
-                .orElseGet(() -> "not measured: " + recording.whyNot("w2", contender));
+                .orElseGet(() -> "not measured: " + recording.missingReason("w2", server));
     }
 }

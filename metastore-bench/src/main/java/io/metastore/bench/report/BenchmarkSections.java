@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Single operations: one worker, eight, and by size of value and number of clients. */
+/** Renders the results of single operations by concurrency, value size and cluster size. */
 final class BenchmarkSections {
-    /** The call that is meant, of those that an operation makes. */
+    /** Selects the latency to report for operations that consist of several calls. */
     private static final Map<String, Figure> MEAN = Map.of(
             "delete", Figure.line("delete", "mean_us"),
             "watch", Figure.first("mean_us"));
@@ -41,18 +41,18 @@ final class BenchmarkSections {
         List<List<String>> rows = new ArrayList<>();
         for (String row : List.of("put", "get", "delete", "range", "txn", "watch", "lease")) {
             Figure mean = MEAN.getOrDefault(row, Figure.MEAN_MICROS);
-            for (String contender : BOTH) {
-                boolean ours = contender.equals(Recording.OURS);
+            for (String server : BOTH) {
+                boolean ours = server.equals(Recording.OURS);
                 rows.add(List.of(
                         ours ? row.toUpperCase(Locale.ROOT) : "",
-                        ResultSections.name(contender),
-                        MeasureTable.cell(recording, row, contender, mean.inverseMicros()),
-                        MeasureTable.cell(recording, row, contender, mean.times(1e-3)),
-                        MeasureTable.cell(recording, row, contender, Figure.SERVER_CPU_MICROS),
+                        ResultSections.name(server),
+                        MeasureTable.cell(recording, row, server, mean.inverseMicros()),
+                        MeasureTable.cell(recording, row, server, mean.times(1e-3)),
+                        MeasureTable.cell(recording, row, server, Figure.SERVER_CPU_MICROS),
                         ours
                                 ? MicroBenchmarks.bytesPerOperation(recording, row)
                                         .map(Numbers::text)
-                                        .orElseGet(() -> "not measured: " + MicroBenchmarks.whyNot(recording))
+                                        .orElseGet(() -> "not measured: " + MicroBenchmarks.missingReason(recording))
                                 : "not measured: JMH reaches a JVM only",
                         ours ? "not measured: JMH counts bytes" : "not measured: JMH reaches a JVM only"));
             }
@@ -93,19 +93,19 @@ final class BenchmarkSections {
 
     private static void parallelRow(
             Recording recording, List<List<String>> rows, String title, String row, String sequential) {
-        for (String contender : BOTH) {
+        for (String server : BOTH) {
             double alone =
-                    recording.median(sequential, contender, Figure.PER_SECOND).orElse(0.0);
+                    recording.median(sequential, server, Figure.PER_SECOND).orElse(0.0);
             rows.add(List.of(
-                    contender.equals(Recording.OURS) ? title : "",
-                    ResultSections.name(contender),
-                    MeasureTable.cell(recording, row, contender, Figure.PER_SECOND),
+                    server.equals(Recording.OURS) ? title : "",
+                    ResultSections.name(server),
+                    MeasureTable.cell(recording, row, server, Figure.PER_SECOND),
                     recording
-                            .median(row, contender, Figure.PER_SECOND)
+                            .median(row, server, Figure.PER_SECOND)
                             .filter(rate -> alone > 0)
                             .map(rate -> Numbers.text(rate / alone))
                             .orElse("–"),
-                    MeasureTable.cell(recording, row, contender, Figure.P99_MICROS.times(1e-3))));
+                    MeasureTable.cell(recording, row, server, Figure.P99_MICROS.times(1e-3))));
         }
     }
 

@@ -33,16 +33,16 @@ final class Charts {
             Map.of(Recording.OURS, new Color(0x1f, 0x5f, 0xa8), Recording.ETCD, new Color(0xd9, 0x6b, 0x0b));
 
     static {
-        // No display is needed, nor looked for.
+        // Charts must render on machines without a display.
         System.setProperty("java.awt.headless", "true");
     }
 
-    /** One line of a chart; x and y of equal length. */
-    private record Line(String name, String contender, boolean dashed, List<Double> x, List<Double> y) {}
+    /** One series of a chart. The lists have equal length. */
+    private record Line(String name, String server, boolean dashed, List<Double> x, List<Double> y) {}
 
     private Charts() {}
 
-    /** Whether enough was measured for it. */
+    /** Returns whether the recording has enough data for the chart. */
     static boolean has(Recording recording, String name) {
         return !lines(recording, name).isEmpty();
     }
@@ -91,7 +91,7 @@ final class Charts {
     }
 
     private static Color color(Line line) {
-        return COLORS.getOrDefault(line.contender(), Color.GRAY);
+        return COLORS.getOrDefault(line.server(), Color.GRAY);
     }
 
     private static XYChart chart(String name) {
@@ -103,7 +103,7 @@ final class Charts {
                     case WATCH -> chart("Events by watchers of one prefix", "watchers", "events/s");
                     default -> throw new IllegalArgumentException("no chart " + name);
                 };
-        // Labels of a logarithmic axis stand at powers of ten: within one there would be none.
+        // A logarithmic axis has labels only at powers of ten, so narrow ranges need a linear one.
         boolean fromZero = name.equals(OVER_TIME) || name.equals(WATCH);
         chart.getStyler().setXAxisLogarithmic(!name.equals(OVER_TIME)).setYAxisLogarithmic(!fromZero);
         if (fromZero) {
@@ -125,21 +125,21 @@ final class Charts {
     private static List<Line> lines(Recording recording, String name) {
         Profile profile = Profile.named(recording.profile());
         List<Line> lines = new ArrayList<>();
-        for (String contender : List.of(Recording.OURS, Recording.ETCD)) {
+        for (String server : List.of(Recording.OURS, Recording.ETCD)) {
             switch (name) {
-                case CLIENTS -> putAndGet(recording, contender, "-clients-", profile.clients(), lines);
-                case VALUE_SIZE -> putAndGet(recording, contender, "-bytes-", profile.valueBytes(), lines);
-                case WATCH -> add(lines, byNumber(recording, contender, "", "w4-prefix-", profile.watchers(), false));
-                case PERCENTILES -> add(lines, percentiles(recording, contender));
+                case CLIENTS -> putAndGet(recording, server, "-clients-", profile.clients(), lines);
+                case VALUE_SIZE -> putAndGet(recording, server, "-bytes-", profile.valueBytes(), lines);
+                case WATCH -> add(lines, byNumber(recording, server, "", "w4-prefix-", profile.watchers(), false));
+                case PERCENTILES -> add(lines, percentiles(recording, server));
                 case OVER_TIME ->
                     add(
                             lines,
                             new Line(
-                                    ResultSections.name(contender),
-                                    contender,
+                                    ResultSections.name(server),
+                                    server,
                                     false,
-                                    Timelines.values(recording, "w2", contender, "at_s"),
-                                    Timelines.values(recording, "w2", contender, "p99_us").stream()
+                                    Timelines.values(recording, "w2", server, "at_s"),
+                                    Timelines.values(recording, "w2", server, "p99_us").stream()
                                             .map(micros -> micros / 1e3)
                                             .toList()));
                 default -> throw new IllegalArgumentException("no chart " + name);
@@ -149,43 +149,43 @@ final class Charts {
     }
 
     private static void putAndGet(
-            Recording recording, String contender, String infix, List<Integer> numbers, List<Line> lines) {
-        add(lines, byNumber(recording, contender, "PUT, ", "put" + infix, numbers, false));
-        add(lines, byNumber(recording, contender, "GET, ", "get" + infix, numbers, true));
+            Recording recording, String server, String infix, List<Integer> numbers, List<Line> lines) {
+        add(lines, byNumber(recording, server, "PUT, ", "put" + infix, numbers, false));
+        add(lines, byNumber(recording, server, "GET, ", "get" + infix, numbers, true));
     }
 
     private static Line byNumber(
-            Recording recording, String contender, String title, String row, List<Integer> numbers, boolean dashed) {
+            Recording recording, String server, String title, String row, List<Integer> numbers, boolean dashed) {
         List<Double> x = new ArrayList<>();
         List<Double> y = new ArrayList<>();
         for (int number : numbers) {
             recording
-                    .median(row + number, contender, Figure.PER_SECOND)
+                    .median(row + number, server, Figure.PER_SECOND)
                     .filter(rate -> rate > 0)
                     .ifPresent(rate -> {
                         x.add((double) number);
                         y.add(rate);
                     });
         }
-        return new Line(title + ResultSections.name(contender), contender, dashed, x, y);
+        return new Line(title + ResultSections.name(server), server, dashed, x, y);
     }
 
-    private static Line percentiles(Recording recording, String contender) {
+    private static Line percentiles(Recording recording, String server) {
         List<Double> x = new ArrayList<>();
         List<Double> y = new ArrayList<>();
         Map<Double, Figure> figures =
                 Map.of(50.0, Figure.P50_MICROS, 99.0, Figure.P99_MICROS, 99.9, Figure.P999_MICROS);
         figures.keySet().stream().sorted().forEach(share -> recording
-                .median("w1", contender, figures.getOrDefault(share, Figure.P50_MICROS))
+                .median("w1", server, figures.getOrDefault(share, Figure.P50_MICROS))
                 .filter(micros -> micros > 0)
                 .ifPresent(micros -> {
                     x.add(share);
                     y.add(micros / 1e3);
                 }));
-        return new Line(ResultSections.name(contender), contender, false, x, y);
+        return new Line(ResultSections.name(server), server, false, x, y);
     }
 
-    /** A point alone is no line. */
+    /** Skips a series with fewer than two points. */
     private static void add(List<Line> lines, Line line) {
         if (line.x().size() >= 2 && line.x().size() == line.y().size()) {
             lines.add(line);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Commands, advice that follows from the figures, and what they do not show. */
+/** Renders the report's commands, recommendations, limitations, conclusion and appendices. */
 final class ClosingSections {
     private ClosingSections() {}
 
@@ -124,7 +124,7 @@ final class ClosingSections {
         List<Comparisons.Comparison> rates = Comparisons.rates(recording);
         long ahead = rates.stream().filter(rate -> rate.ratio().median() > 1).count();
         List<Comparisons.Comparison> p99 = Comparisons.of(recording, Figure.P99_MICROS);
-        long prompter = p99.stream().filter(rate -> rate.ratio().median() < 1).count();
+        long lowerP99 = p99.stream().filter(rate -> rate.ratio().median() < 1).count();
         long failed = recording.rows().stream()
                 .filter(row -> recording.command(row).isPresent())
                 .filter(row -> recording.runs(row, Recording.OURS).isEmpty()
@@ -145,19 +145,19 @@ final class ClosingSections {
                 ---
                 """,
                 rates.isEmpty() ? "none to compare" : String.format(Locale.ROOT, "%d of %d", ahead, rates.size()),
-                p99.isEmpty() ? "none to compare" : String.format(Locale.ROOT, "%d of %d", prompter, p99.size()),
+                p99.isEmpty() ? "none to compare" : String.format(Locale.ROOT, "%d of %d", lowerP99, p99.size()),
                 failed,
                 failures(recording));
     }
 
-    /** A line for each: the tables show nothing of a failure that came after good rounds. */
+    /** Lists every failure, because the tables omit those that follow a successful round. */
     private static String failures(Recording recording) {
         StringBuilder lines = new StringBuilder();
         for (String row : recording.rows()) {
-            for (String contender : List.of(Recording.OURS, Recording.ETCD)) {
+            for (String server : List.of(Recording.OURS, Recording.ETCD)) {
                 recording
-                        .failure(row, contender)
-                        .ifPresent(why -> lines.append("- `%s` on %s: %s\n".formatted(row, contender, why)));
+                        .failure(row, server)
+                        .ifPresent(why -> lines.append("- `%s` on %s: %s\n".formatted(row, server, why)));
             }
         }
         return lines.toString();
@@ -186,7 +186,7 @@ final class ClosingSections {
                 *Version*: %s
                 *Status*: %s
                 """.formatted(
-                recording.object("jmh").isPresent() ? "" : " (not there: " + MicroBenchmarks.whyNot(recording) + ")",
+                recording.object("jmh").isPresent() ? "" : " (not there: " + MicroBenchmarks.missingReason(recording) + ")",
                 recording.fact("date"),
                 recording.version(),
                 recording.profile().equals("full") ? "complete" : "complete, profile " + recording.profile());

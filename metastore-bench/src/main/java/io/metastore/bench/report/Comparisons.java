@@ -5,7 +5,7 @@ import io.metastore.bench.measure.Spread;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Ours beside etcd's, over all rows. */
+/** Collects the ratios of MetaStore to etcd over all rows. */
 final class Comparisons {
     /** A row and its ratio. */
     record Comparison(String row, Spread ratio) {
@@ -14,7 +14,7 @@ final class Comparisons {
         }
     }
 
-    /** A rate that was given says nothing. */
+    /** This row runs at a fixed rate, so its throughput ratio is meaningless. */
     private static final String FIXED_RATE = "w2-rate";
 
     private Comparisons() {}

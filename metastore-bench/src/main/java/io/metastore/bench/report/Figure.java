@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
 
-/** One number of a recorded run. */
+/** Extracts one number from a recorded run. */
 @FunctionalInterface
 interface Figure {
     Figure PER_SECOND = first("per_second");
@@ -15,7 +15,6 @@ interface Figure {
     Figure COUNT = first("count");
     Figure SECONDS = detail("seconds");
     Figure ERRORS = run -> number(run.get("errors"));
-    /** Of the server, per operation of the workload. */
     Figure SERVER_CPU_MICROS = detail("server_cpu_seconds").times(1e6).per(COUNT);
 
     Figure CLIENT_CPU_MICROS = detail("client_cpu_seconds").times(1e6).per(COUNT);
@@ -29,7 +28,7 @@ interface Figure {
 
     OptionalDouble in(Map<String, Object> run);
 
-    /** Of the line that stands for the whole workload. */
+    /** Reads a field of the first result row, which summarizes the workload. */
     static Figure first(String name) {
         return run -> run.get("rows") instanceof List<?> rows && !rows.isEmpty()
                 ? number(Recording.asMap(rows.get(0)).get(name))
@@ -62,17 +61,17 @@ interface Figure {
         };
     }
 
-    default Figure per(Figure below) {
+    default Figure per(Figure denominator) {
         return run -> {
             OptionalDouble value = in(run);
-            OptionalDouble divisor = below.in(run);
+            OptionalDouble divisor = denominator.in(run);
             return value.isPresent() && divisor.isPresent() && divisor.getAsDouble() > 0
                     ? OptionalDouble.of(value.getAsDouble() / divisor.getAsDouble())
                     : OptionalDouble.empty();
         };
     }
 
-    /** How many a second one worker does without a pause, out of the mean time of one, in microseconds. */
+    /** Converts a mean latency in microseconds to the operations per second of one closed-loop worker. */
     default Figure inverseMicros() {
         return run -> {
             OptionalDouble micros = in(run);

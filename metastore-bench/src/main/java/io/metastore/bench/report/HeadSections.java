@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The report's first pages: what, where and how. */
+/** Renders the report's title, summary, environment and methodology. */
 final class HeadSections {
     private HeadSections() {}
 
@@ -94,8 +94,8 @@ final class HeadSections {
                 Locale.ROOT,
                 "over %d rows MetaStore did between %s and %s times as many operations per second as etcd, with a median of %s times; it was ahead in %d of them.",
                 ratios.size(),
-                Numbers.text(spread.least()),
-                Numbers.text(spread.most()),
+                Numbers.text(spread.min()),
+                Numbers.text(spread.max()),
                 Numbers.text(spread.median()),
                 ratios.stream().filter(ratio -> ratio > 1).count());
     }
@@ -171,6 +171,6 @@ final class HeadSections {
                 Before each row, the keys of earlier rows are deleted and compacted. Beside etcd, the noisiest row
                 then gets more rounds, until each ratio has a standard error of %s %% or %d rounds, or the time budget is spent:
                 `--repeat-seconds=%s` for each row. Resident memory depends on the earlier rows; the rows of value sizes come last.
-                """, Numbers.text(100 * Repetition.STEADY), Repetition.MOST_ROUNDS, seconds);
+                """, Numbers.text(100 * Repetition.TARGET_ERROR), Repetition.MAX_ROUNDS, seconds);
     }
 }

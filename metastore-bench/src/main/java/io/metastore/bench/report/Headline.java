@@ -6,13 +6,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What stands for a workload in the summary, and the best that the earlier MetaStore in Go published for it, each measured
- * by itself on one member: macOS, Core i5-8279U with 4 cores.
+ * A row of the summary, with the best result that axfor/MetaStore {@linkplain Published published} for it.
  *
- * @param memory of its engine in memory; 0: none published
- * @param rocks of its RocksDB engine; 0: none published
- * @param remark what was published instead
- * @param moreIsBetter a rate, not a time
+ * @param memory the published result of its memory engine, or 0
+ * @param rocks the published result of its RocksDB engine, or 0
+ * @param remark replaces the published numbers unless it is empty
+ * @param moreIsBetter true for a throughput, false for a duration
  */
 record Headline(
         String row, String label, Figure figure, double memory, double rocks, String remark, boolean moreIsBetter) {
@@ -56,7 +55,7 @@ record Headline(
                 : remark;
     }
 
-    /** How many times better ours is than the better one that was published. */
+    /** Returns the speedup over the best published result. */
     Optional<Double> timesPublished(Recording recording) {
         double best = moreIsBetter ? Math.max(memory, rocks) : memory == 0 ? rocks : Math.min(memory, rocks);
         return best == 0

@@ -7,7 +7,7 @@ import org.commonmark.ext.gfm.tables.TablesExtension;
 import org.commonmark.parser.Parser;
 import org.commonmark.renderer.html.HtmlRenderer;
 
-/** The report as one file that needs no other: its images are in it. */
+/** Renders the report as a self-contained HTML page with inline images. */
 final class HtmlPage {
     private static final String STYLE = """
             body { font: 15px/1.5 system-ui, sans-serif; margin: 2rem auto; max-width: 70rem; padding: 0 1rem; color: #222; }
@@ -19,7 +19,7 @@ final class HtmlPage {
 
     private HtmlPage() {}
 
-    /** Images by the path by which the markdown names them. */
+    /** The images are keyed by their paths in the Markdown text. */
     static String of(String markdown, Map<String, byte[]> images) {
         List<TablesExtension> tables = List.of((TablesExtension) TablesExtension.create());
         String body = HtmlRenderer.builder()

@@ -5,7 +5,7 @@ import io.metastore.bench.measure.Numbers;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The workloads once more, as a Java service sees the two servers. */
+/** Renders the results of the workloads through jetcd. */
 final class JetcdSection {
     private final Recording recording;
     private final List<List<String>> lines = new ArrayList<>();
@@ -39,7 +39,7 @@ final class JetcdSection {
                 List.of("", "MetaStore", "etcd", "MetaStore / etcd", "best published (Go): memory / RocksDB"), lines);
     }
 
-    /** @param published whose figure stands beside it: that project called its server through a library that blocks, too */
+    /** Adds throughput and p99, beside the result that axfor/MetaStore published for the same workload. */
     private void rate(String row, String label, String published) {
         line(row, label, Figure.PER_SECOND, Headline.publishedOf(published));
         line(row, "P99, ms", Figure.P99_MICROS.times(1e-3), "–");

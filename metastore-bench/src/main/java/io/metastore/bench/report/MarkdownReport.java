@@ -2,7 +2,7 @@ package io.metastore.bench.report;
 
 import io.metastore.bench.scenario.Profile;
 
-/** The whole report as markdown: the headings of the report that MetaStore in Go published, with nothing left open. */
+/** Renders the report as Markdown, with the same headings as the report of axfor/MetaStore. */
 final class MarkdownReport {
     private MarkdownReport() {}
 

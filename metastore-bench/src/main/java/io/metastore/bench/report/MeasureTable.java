@@ -6,7 +6,7 @@ import io.metastore.bench.measure.Spread;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The results of one row: a line for each measure, with ours, etcd's, their ratio and what was published once. */
+/** A table for one scenario. Each line shows a figure for both servers, their ratio and the published result. */
 final class MeasureTable {
     private static final String NONE = "–";
 
@@ -33,7 +33,7 @@ final class MeasureTable {
         return this;
     }
 
-    /** The usual lines about latency and cost. */
+    /** Adds the lines for latency and resource usage. */
     MeasureTable latencyAndCost(String publishedMean) {
         return line("Average latency, ms", Figure.MEAN_MICROS.times(1e-3), publishedMean)
                 .line("P50, ms", Figure.P50_MICROS.times(1e-3))
@@ -54,11 +54,11 @@ final class MeasureTable {
                 List.of("", "MetaStore", "etcd", "MetaStore / etcd", "best published (Go): memory / RocksDB"), lines);
     }
 
-    /** A figure, or why there is none. */
-    static String cell(Recording recording, String row, String contender, Figure figure) {
+    /** Formats the figure, or the reason why it is missing. */
+    static String cell(Recording recording, String row, String server, Figure figure) {
         return recording
-                .spread(row, contender, figure)
+                .spread(row, server, figure)
                 .map((Spread spread) -> Numbers.text(spread))
-                .orElseGet(() -> "not measured: " + recording.whyNot(row, contender));
+                .orElseGet(() -> "not measured: " + recording.missingReason(row, server));
     }
 }

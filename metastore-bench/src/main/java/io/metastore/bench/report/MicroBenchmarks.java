@@ -12,13 +12,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Runs JMH's single operations against a member in JMH's own process, for what only it can tell: bytes allocated. */
+/** Runs the JMH benchmarks on an embedded member to measure allocation per operation. */
 final class MicroBenchmarks {
     static final Path JAR = Path.of("target", "benchmarks.jar");
 
     private static final String KEY = "jmh";
     private static final long LIMIT_MINUTES = 20;
-    /** By row of the report: the benchmark that does the same. */
+    /** Maps each report row to the equivalent JMH benchmark. */
     private static final Map<String, String> BENCHMARKS = Map.of(
             "put", "KvBenchmark.put",
             "get", "KvBenchmark.get",
@@ -56,7 +56,7 @@ final class MicroBenchmarks {
                 result.toString());
     }
 
-    /** Records its results, or why there are none. */
+    /** Records JMH's results, or the reason why there are none. */
     static void run(Profile profile, Path dir, Recording recording) {
         Optional<Path> jar = jar();
         if (profile.forks() == 0 || jar.isEmpty()) {
@@ -89,7 +89,7 @@ final class MicroBenchmarks {
             }
             Map<String, Object> results = Json.readObject("{\"results\":" + Files.readString(result) + "}");
             if (results.get("results") instanceof List<?> list) {
-                // Paths of the machine are nobody's business.
+                // Keeps local paths out of the published figures.
                 list.forEach(benchmark -> Recording.asMap(benchmark).keySet().removeAll(List.of("jvm", "jvmArgs")));
             }
             recording.put(KEY, results);
@@ -117,7 +117,7 @@ final class MicroBenchmarks {
                         : Optional.empty());
     }
 
-    static String whyNot(Recording recording) {
+    static String missingReason(Recording recording) {
         return recording.object(KEY + "-why").map(Object::toString).orElse("JMH was not run");
     }
 

@@ -11,11 +11,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 
-/** All that was measured, as it is kept in JSON, and what the report asks of it. A report can be written from it again. */
+/** The raw results of a report, stored as JSON. The report can be rendered again from them. */
 final class Recording {
     static final String OURS = "metastore";
     static final String ETCD = "etcd";
-    /** Absent where rows were neither repeated nor given an empty store. */
+    /** Absent from older recordings, which did not repeat rows or empty the store between them. */
     static final String REPEAT_SECONDS = "repeat_seconds";
 
     private static final long FORMAT = 1;
@@ -26,18 +26,18 @@ final class Recording {
         this.all = all;
     }
 
-    static Recording begin(Profile profile, List<String> contenders, Map<String, Object> environment) {
+    static Recording begin(Profile profile, List<String> servers, Map<String, Object> environment) {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("format", FORMAT);
         all.put("profile", profile.name());
-        all.put("contenders", contenders);
+        all.put("contenders", servers);
         all.put("environment", environment);
         all.put("rows", new LinkedHashMap<String, Object>());
         all.put("resources", new LinkedHashMap<String, Object>());
         return new Recording(all);
     }
 
-    /** What {@link #toJson} made; refuses what is no recording that this version can read. */
+    /** Parses the output of {@link #toJson}. Throws an IllegalArgumentException for any other format. */
     static Recording read(String json) {
         Map<String, Object> all = Json.readObject(json);
         if (!Long.valueOf(FORMAT).equals(all.get("format")) || !(all.get("rows") instanceof Map<?, ?>)) {
@@ -50,23 +50,23 @@ final class Recording {
         return Json.write(all);
     }
 
-    // While it is measured
+    // Updates
 
     void command(String row, String command) {
         row(row).put("command", command);
     }
 
-    void addRun(String row, String contender, Map<String, Object> run) {
-        Object runs = row(row).computeIfAbsent(contender, name -> new ArrayList<Object>());
+    void addRun(String row, String server, Map<String, Object> run) {
+        Object runs = row(row).computeIfAbsent(server, name -> new ArrayList<Object>());
         if (runs instanceof List<?> list) {
             List<Object> more = new ArrayList<>(list);
             more.add(run);
-            row(row).put(contender, more);
+            row(row).put(server, more);
         }
     }
 
-    void fail(String row, String contender, String why) {
-        row(row).put("why-" + contender, why);
+    void fail(String row, String server, String why) {
+        row(row).put("why-" + server, why);
     }
 
     void skip(String row, String why) {
@@ -81,18 +81,18 @@ final class Recording {
         child(all, "environment").put(name, value);
     }
 
-    void putResources(String contender, String when, Map<String, Object> resources) {
-        child(child(all, "resources"), contender).put(when, resources);
+    void putResources(String server, String when, Map<String, Object> resources) {
+        child(child(all, "resources"), server).put(when, resources);
     }
 
-    // What was measured
+    // Queries
 
     String profile() {
         return String.valueOf(all.get("profile"));
     }
 
-    boolean has(String contender) {
-        return all.get("contenders") instanceof List<?> names && names.contains(contender);
+    boolean has(String server) {
+        return all.get("contenders") instanceof List<?> names && names.contains(server);
     }
 
     /** A fact about the machine or the run; "unknown" if it was not recorded. */
@@ -104,7 +104,7 @@ final class Recording {
         return value == null ? "unknown" : value.toString();
     }
 
-    /** Which MetaStore it was. */
+    /** Returns the MetaStore version and the etcd version that it is compatible with. */
     String version() {
         return "%s (like %s)".formatted(fact("release"), fact("metastore"));
     }
@@ -121,14 +121,14 @@ final class Recording {
         return Optional.ofNullable(row(row).get("command")).map(Object::toString);
     }
 
-    /** What whoever recorded it had to say of it. */
+    /** Returns the optional comment that is stored with the row. */
     Optional<String> note(String row) {
         return Optional.ofNullable(row(row).get("note")).map(Object::toString);
     }
 
-    List<Map<String, Object>> runs(String row, String contender) {
+    List<Map<String, Object>> runs(String row, String server) {
         List<Map<String, Object>> runs = new ArrayList<>();
-        if (row(row).get(contender) instanceof List<?> list) {
+        if (row(row).get(server) instanceof List<?> list) {
             for (Object run : list) {
                 runs.add(asMap(run));
             }
@@ -136,72 +136,72 @@ final class Recording {
         return runs;
     }
 
-    /** The middle, the least and the most of a figure over all runs; empty if no run has it. */
-    Optional<Spread> spread(String row, String contender, Figure figure) {
-        double[] values = runs(row, contender).stream()
+    /** Returns the median, minimum and maximum of a figure over all runs; empty if no run has it. */
+    Optional<Spread> spread(String row, String server, Figure figure) {
+        double[] values = runs(row, server).stream()
                 .map(figure::in)
                 .flatMapToDouble(OptionalDouble::stream)
                 .toArray();
         return values.length == 0 ? Optional.empty() : Optional.of(Spread.of(values));
     }
 
-    Optional<Double> median(String row, String contender, Figure figure) {
-        return spread(row, contender, figure).map(Spread::median);
+    Optional<Double> median(String row, String server, Figure figure) {
+        return spread(row, server, figure).map(Spread::median);
     }
 
-    /** Ours to etcd's, of rounds which followed each other. */
+    /** Summarizes the {@link #ratios} of all rounds. */
     Optional<Spread> ratio(String row, Figure figure) {
         List<Double> ratios = ratios(row, figure);
         return ratios.isEmpty() ? Optional.empty() : Optional.of(Spread.of(ratios));
     }
 
-    /** The same round by round. */
+    /** Returns MetaStore's figure divided by etcd's, for each round. */
     List<Double> ratios(String row, Figure figure) {
         List<Map<String, Object>> ours = runs(row, OURS);
         List<Map<String, Object>> etcd = runs(row, ETCD);
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < Math.min(ours.size(), etcd.size()); i++) {
-            OptionalDouble above = figure.in(ours.get(i));
-            OptionalDouble below = figure.in(etcd.get(i));
-            if (above.isPresent() && below.isPresent() && below.getAsDouble() > 0) {
-                ratios.add(above.getAsDouble() / below.getAsDouble());
+            OptionalDouble numerator = figure.in(ours.get(i));
+            OptionalDouble denominator = figure.in(etcd.get(i));
+            if (numerator.isPresent() && denominator.isPresent() && denominator.getAsDouble() > 0) {
+                ratios.add(numerator.getAsDouble() / denominator.getAsDouble());
             }
         }
         return ratios;
     }
 
-    /** Whether anything of the row has failed, on either server. */
+    /** Returns whether the row has failed on either server. */
     boolean hasFailed(String row) {
         return failure(row, OURS).isPresent() || failure(row, ETCD).isPresent();
     }
 
-    /** What ended the row on that server; rounds before it may have figures. */
-    Optional<String> failure(String row, String contender) {
-        return Optional.ofNullable(row(row).get("why-" + contender)).map(Object::toString);
+    /** Returns the error that aborted the row on that server. Earlier rounds may have results. */
+    Optional<String> failure(String row, String server) {
+        return Optional.ofNullable(row(row).get("why-" + server)).map(Object::toString);
     }
 
-    /** Why there is no figure. */
-    String whyNot(String row, String contender) {
-        if (!has(contender)) {
-            return contender.equals(ETCD) ? "no etcd was given" : "no " + contender + " was measured";
+    /** Returns the reason why the row has no result for that server. */
+    String missingReason(String row, String server) {
+        if (!has(server)) {
+            return server.equals(ETCD) ? "no etcd was given" : "no " + server + " was measured";
         }
-        Object why = row(row).getOrDefault("why-" + contender, row(row).get("why"));
+        Object why = row(row).getOrDefault("why-" + server, row(row).get("why"));
         return why == null ? "this run did not record it" : why.toString();
     }
 
-    Optional<Double> resource(String contender, String when, String name) {
-        Object value = child(child(child(all, "resources"), contender), when).get(name);
+    Optional<Double> resource(String server, String when, String name) {
+        Object value = child(child(child(all, "resources"), server), when).get(name);
         return value instanceof Number number ? Optional.of(number.doubleValue()) : Optional.empty();
     }
 
-    /** One line for who waits for the measurement. */
+    /** Returns a progress line for the row. */
     String line(String row) {
         StringBuilder line = new StringBuilder(row);
-        for (String contender : List.of(ETCD, OURS)) {
-            spread(row, contender, Figure.PER_SECOND)
+        for (String server : List.of(ETCD, OURS)) {
+            spread(row, server, Figure.PER_SECOND)
                     .ifPresent(
-                            rate -> line.append(String.format(Locale.ROOT, " | %s %.0f/s", contender, rate.median())));
-            failure(row, contender).ifPresent(why -> line.append(" | %s: %s".formatted(contender, why)));
+                            rate -> line.append(String.format(Locale.ROOT, " | %s %.0f/s", server, rate.median())));
+            failure(row, server).ifPresent(why -> line.append(" | %s: %s".formatted(server, why)));
         }
         ratio(row, Figure.PER_SECOND)
                 .ifPresent(ratio -> line.append(" | ratio ").append(ratio));
@@ -218,7 +218,7 @@ final class Recording {
         return child instanceof Map<?, ?> ? (Map<String, Object>) child : new LinkedHashMap<>();
     }
 
-    @SuppressWarnings("unchecked") // as above
+    @SuppressWarnings("unchecked") // keys of JSON objects are strings
     static Map<String, Object> asMap(Object object) {
         return object instanceof Map<?, ?> ? (Map<String, Object>) object : Map.of();
     }

@@ -5,33 +5,33 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Which row to measure once more: that whose ratio a second run would be least likely to find again. */
+/** Chooses the row whose ratio has the highest standard error, so that it gets more rounds. */
 final class Repetition {
-    /** If rounds are independent, 15 % between two runs is then nearly three standard errors of their difference. */
-    static final double STEADY = 0.035;
+    /** At this relative error, a difference of 15 % between two reports is about three standard errors. */
+    static final double TARGET_ERROR = 0.035;
 
-    /** So that a row which never settles leaves time to the others. */
-    static final int MOST_ROUNDS = 60;
+    /** Keeps a row that never converges from using the whole time budget. */
+    static final int MAX_ROUNDS = 60;
 
-    /** Of the logarithm of one round's ratio, in the middle of all rows on two shared cores. */
-    private static final double USUAL_DEVIATION = 0.15;
-    /** A few rounds may agree by chance: so many of the usual deviation count beside them. */
+    /** The standard deviation of the log ratio per round, for a typical row on two shared cores. */
+    private static final double TYPICAL_DEVIATION = 0.15;
+    /** The weight of the typical deviation, in rounds. Without it, a few rounds could agree by chance. */
     private static final int ASSUMED_ROUNDS = 2;
-    /** A median's standard error to a mean's, of a normal distribution. */
+    /** The standard error of the median divided by that of the mean, for a normal distribution. */
     private static final double MEDIAN_TO_MEAN = Math.sqrt(Math.PI / 2);
 
     private Repetition() {}
 
-    /** Empty if each is steady, has failed, has no ratios that could scatter, or has had its most rounds. */
+    /** Returns empty if every row has converged, failed, reached the round limit or has fewer than two ratios. */
     static Optional<WorkloadScenario> next(List<WorkloadScenario> rows, Recording recording) {
         return rows.stream()
                 .filter(row -> !recording.hasFailed(row.id()))
-                .filter(row -> recording.runs(row.id(), Recording.OURS).size() + row.rounds() <= MOST_ROUNDS)
-                .filter(row -> uncertainty(row, recording) > STEADY)
+                .filter(row -> recording.runs(row.id(), Recording.OURS).size() + row.rounds() <= MAX_ROUNDS)
+                .filter(row -> uncertainty(row, recording) > TARGET_ERROR)
                 .max(Comparator.comparingDouble(row -> uncertainty(row, recording)));
     }
 
-    /** The standard error of the median ratio of the rates, as a share of it; 0 with fewer than two ratios. */
+    /** Returns the relative standard error of the median throughput ratio, or 0 with fewer than two ratios. */
     private static double uncertainty(WorkloadScenario row, Recording recording) {
         List<Double> ratios = recording.ratios(row.id(), Figure.PER_SECOND);
         int rounds = ratios.size();
@@ -42,7 +42,7 @@ final class Repetition {
         double squares = ratios.stream()
                 .mapToDouble(ratio -> Math.pow(Math.log(ratio) - mean, 2))
                 .sum();
-        double variance = (squares + ASSUMED_ROUNDS * Math.pow(USUAL_DEVIATION, 2)) / (rounds - 1 + ASSUMED_ROUNDS);
+        double variance = (squares + ASSUMED_ROUNDS * Math.pow(TYPICAL_DEVIATION, 2)) / (rounds - 1 + ASSUMED_ROUNDS);
         return MEDIAN_TO_MEAN * Math.sqrt(variance / rounds);
     }
 }

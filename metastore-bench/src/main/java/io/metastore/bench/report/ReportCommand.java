@@ -23,7 +23,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code report}: measures everything and writes the performance report, or writes it again from what was recorded. */
+/** {@code report}: writes the performance report from new measurements or from a recording. */
 @Command(
         name = "report",
         description = "Measures MetaStore, alternating with etcd if available, and writes the performance"
@@ -46,12 +46,12 @@ public final class ReportCommand implements Callable<Integer> {
         Recording earlier;
         try {
             options.check();
-            // Before this run's figures may take their place.
+            // Reads the earlier figures first, because this run may overwrite their file.
             earlier = options.against == null ? null : ReportFiles.read(options.against);
             if (options.from != null) {
                 recording = ReportFiles.read(options.from);
             } else {
-                // As it will be read: the same figures give the same report.
+                // Rounds the figures through JSON, so that --from reproduces the report exactly.
                 recording = Recording.read(measure().toJson());
             }
         } catch (IllegalArgumentException e) {

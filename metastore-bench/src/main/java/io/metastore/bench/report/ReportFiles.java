@@ -13,11 +13,11 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
 
-/** Where a report goes: {@code NAME.md}, {@code NAME.html}, and a directory {@code performance-report} with charts and figures. */
+/** The files of a report: {@code NAME.md}, {@code NAME.html}, and a directory with charts and raw figures. */
 record ReportFiles(Path markdown) {
     static final String DIRECTORY = "performance-report";
 
-    /** Thousands of rounds are megabytes of text, and are kept with each report. */
+    /** The raw figures are compressed, because they take several megabytes and are committed with the report. */
     private static final String GZIP = ".gz";
 
     Path html() {
@@ -34,9 +34,9 @@ record ReportFiles(Path markdown) {
     }
 
     /**
-     * The figures of a run: JSON, packed with gzip if the name ends in {@code .gz}.
+     * Reads a JSON recording, which is compressed if the name ends in {@code .gz}.
      *
-     * @throws IllegalArgumentException if the file holds anything else
+     * @throws IllegalArgumentException if the file is not a recording
      */
     static Recording read(Path figures) throws IOException {
         try (InputStream file = Files.newInputStream(figures);
@@ -47,11 +47,11 @@ record ReportFiles(Path markdown) {
         }
     }
 
-    /** New: the figures were measured now, and are kept too. */
+    /** Writes the report, and also the recording if it is new. */
     void write(Recording recording, boolean isNew) throws IOException {
         Files.createDirectories(directory());
         if (isNew) {
-            // First: were anything wrong with the writing, the measuring would not be lost.
+            // Saves the figures first, so that a rendering failure does not lose them.
             try (OutputStream file = Files.newOutputStream(figures());
                     OutputStream json = new GZIPOutputStream(file)) {
                 json.write(recording.toJson().getBytes(StandardCharsets.UTF_8));
@@ -64,7 +64,7 @@ record ReportFiles(Path markdown) {
                 charts.put(DIRECTORY + "/" + name + ".png", png);
                 Files.write(directory().resolve(name + ".png"), png);
             } else {
-                // One of an earlier report would be taken for one of this.
+                // Removes a stale chart of an earlier report.
                 Files.deleteIfExists(directory().resolve(name + ".png"));
             }
         }

@@ -12,7 +12,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What may be said about a report. */
+/** The options of {@code report}. */
 final class ReportOptions {
     @Option(names = "--quick", description = "two rounds per row")
     boolean quick;
@@ -116,7 +116,7 @@ final class ReportOptions {
         return only.isEmpty() || only.stream().anyMatch(row::startsWith);
     }
 
-    /** The real etcd to measure beside ours; none is no error. */
+    /** Returns the etcd executable, or empty to measure MetaStore alone. */
     Optional<Path> etcd() {
         if (noEtcd) {
             return Optional.empty();

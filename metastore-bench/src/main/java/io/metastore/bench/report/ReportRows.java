@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 final class ReportRows {
     private static final Duration SETTLE = Duration.ofMillis(200);
 
-    /** The only row whose timeline is shown. The others' would make up most of the recording. */
+    /** Only this row's timeline is shown. Keeping all timelines would multiply the size of the recording. */
     private static final String WITH_TIMELINE = "w2";
 
     /** Covers many clients and a single one, because the JIT compiles only the paths that it sees. */

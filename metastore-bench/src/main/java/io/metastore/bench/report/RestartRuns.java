@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A fresh member's start, and its restart with ten thousand keys, on servers of their own. */
+/** Measures the start of a new member, and its restart with 10,000 keys. */
 final class RestartRuns {
     static final String ID = "restart";
     static final int KEYS = 10_000;

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The workloads, one after another. */
+/** Renders one section for each workload. */
 final class ResultSections {
     private static final String RULE = "\n---\n";
 
@@ -72,9 +72,9 @@ final class ResultSections {
                 + analysis(recording, "w2", drift(recording, Recording.OURS), drift(recording, Recording.ETCD));
     }
 
-    /** The last third of the timeline against the first. */
-    private static String drift(Recording recording, String contender) {
-        List<Double> rates = Timelines.values(recording, "w2", contender, "per_second");
+    /** Compares the throughput in the last third of a round with that in the first third. */
+    private static String drift(Recording recording, String server) {
+        List<Double> rates = Timelines.values(recording, "w2", server, "per_second");
         if (rates.size() < 6) {
             return "";
         }
@@ -83,7 +83,7 @@ final class ResultSections {
         double last =
                 Spread.of(rates.subList(rates.size() - third, rates.size())).median();
         return "%s: rate in the last third of a round against the first: %s"
-                .formatted(name(contender), Numbers.text(first == 0 ? 0 : last / first));
+                .formatted(name(server), Numbers.text(first == 0 ? 0 : last / first));
     }
 
     private static String mixed(Recording recording, Profile profile) {
@@ -255,7 +255,7 @@ final class ResultSections {
         List<String> lines = new ArrayList<>();
         Optional<Spread> errors = recording.spread(row, Recording.OURS, Figure.ERRORS);
         errors.ifPresent(
-                e -> lines.add("Errors of MetaStore: %s at most in a round".formatted(Numbers.text(e.most()))));
+                e -> lines.add("Errors of MetaStore: %s at most in a round".formatted(Numbers.text(e.max()))));
         recording
                 .ratio(row, Figure.PER_SECOND)
                 .ifPresent(r -> lines.add("Throughput against etcd: " + Numbers.text(r)));
@@ -267,12 +267,12 @@ final class ResultSections {
             }
         }
         if (lines.isEmpty()) {
-            lines.add("Not measured: " + recording.whyNot(row, Recording.OURS));
+            lines.add("Not measured: " + recording.missingReason(row, Recording.OURS));
         }
         return "\n**Analysis:**\n" + Markdown.list(lines);
     }
 
-    static String name(String contender) {
-        return contender.equals(Recording.OURS) ? "MetaStore" : contender;
+    static String name(String server) {
+        return server.equals(Recording.OURS) ? "MetaStore" : server;
     }
 }

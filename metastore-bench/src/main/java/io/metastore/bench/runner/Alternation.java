@@ -9,10 +9,10 @@ public record Alternation(LoadResult first, LoadResult second) {
 
     /** Returns the ratio of a figure's means, or 0 if the denominator is 0. */
     public static double ratio(List<Alternation> some, ToDoubleFunction<LoadResult> figure) {
-        double below = some.stream().map(Alternation::first).mapToDouble(figure).sum();
-        double above =
+        double denominator = some.stream().map(Alternation::first).mapToDouble(figure).sum();
+        double numerator =
                 some.stream().map(Alternation::second).mapToDouble(figure).sum();
-        return below == 0 ? 0 : above / below;
+        return denominator == 0 ? 0 : numerator / denominator;
     }
 
     /** Returns the higher of the two windows' CPU shares used by other processes. */

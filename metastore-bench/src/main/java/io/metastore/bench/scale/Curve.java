@@ -13,7 +13,7 @@ import java.util.List;
 
 /** A dimension that grows, and the measurements at each size, each on a new server. */
 enum Curve {
-    /** Keys with values of 100 bytes: puts and gets at random, and the first page of all keys with their count. */
+    /** The number of keys with 100-byte values. Measures random puts and gets, and a first page with its count. */
     KEYS(10_000, 100_000, 1_000_000, 10_000_000, 100_000_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
@@ -26,7 +26,7 @@ enum Curve {
         }
     },
 
-    /** Bytes of a value. */
+    /** The value size in bytes. */
     VALUES(100, 1_024, 10_240, 102_400, 1_048_576) {
         @Override
         List<Point> measure(Bench bench, int size) {
@@ -38,7 +38,7 @@ enum Curve {
         }
     },
 
-    /** Connections, each with one call under way. */
+    /** The number of connections, each with one call in flight. */
     CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
@@ -50,7 +50,7 @@ enum Curve {
         }
     },
 
-    /** Watchers of a prefix each: what one event costs, of which one watcher is told. */
+    /** The number of watchers, each on its own prefix. Measures the cost of an event that matches one of them. */
     WATCHERS(100, 1_000, 10_000, 100_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
@@ -63,7 +63,7 @@ enum Curve {
         }
     },
 
-    /** Leases that exist: their own grants, grants and revocations besides, and keep-alives. */
+    /** The number of live leases. Measures granting them, further grants and revocations, and keep-alives. */
     LEASES(10_000, 100_000, 1_000_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
@@ -87,7 +87,7 @@ enum Curve {
         }
     },
 
-    /** Records written since the last compaction, over 10,000 keys: what it costs to erase one. */
+    /** The number of uncompacted records of 10,000 keys. Measures the cost of compaction per record. */
     REVISIONS(10_000, 100_000, 1_000_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
@@ -110,7 +110,7 @@ enum Curve {
         }
     };
 
-    /** A server, and how long it is looked at. */
+    /** A server and the durations of its measurements. */
     record Bench(ServerLauncher launcher, ServerProcess server, Duration warmup, Duration window) {
         Loads loads(int connections, int keys, int valueBytes) {
             return launcher.loads(server, connections, new KeySpace("bench/key/", keys), valueBytes);
@@ -132,16 +132,16 @@ enum Curve {
     private static final long TTL_SECONDS = 3_600;
     private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
 
-    @SuppressWarnings("ImmutableEnumChecker") // List.of
+    @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
     private final List<Integer> sizes;
 
     Curve(Integer... sizes) {
         this.sizes = List.of(sizes);
     }
 
-    /** Ascending. */
-    List<Integer> sizes(long most) {
-        return sizes.stream().filter(size -> size <= most).toList();
+    /** Returns the sizes up to the limit, in ascending order. */
+    List<Integer> sizes(long max) {
+        return sizes.stream().filter(size -> size <= max).toList();
     }
 
     String label() {

@@ -9,9 +9,9 @@ import java.util.Map;
 /**
  * One measurement of a curve.
  *
- * @param size of what grows
- * @param cpuMicros of the server, per operation
- * @param residentMebibytes of the server afterwards
+ * @param size the value of the growing dimension
+ * @param cpuMicros the server's CPU time per operation
+ * @param residentMebibytes the server's RSS after the measurement
  */
 record Point(
         String curve,

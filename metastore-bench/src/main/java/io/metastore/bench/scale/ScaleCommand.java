@@ -42,7 +42,7 @@ public final class ScaleCommand implements Callable<Integer> {
     private List<String> curves = new ArrayList<>();
 
     @Option(names = "--most", defaultValue = "10000000", description = "largest size (${DEFAULT-VALUE})")
-    private long most;
+    private long max;
 
     @Option(
             names = "--curve-seconds",
@@ -90,7 +90,7 @@ public final class ScaleCommand implements Callable<Integer> {
             chosen = (curves.isEmpty() ? Curve.labels() : curves)
                     .stream().map(Curve::labelled).toList();
             program = ServerProgram.of("metastore", metastore, ServerProgram.BUILT, metastoreArguments)
-                    .with("--max-leases=0"); // the curve grants further ones beside its million
+                    .with("--max-leases=0"); // the lease curve exceeds a million leases
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
@@ -103,7 +103,7 @@ public final class ScaleCommand implements Callable<Integer> {
             for (Curve curve : chosen) {
                 long begin = System.nanoTime();
                 Duration last = Duration.ZERO;
-                for (int size : curve.sizes(most)) {
+                for (int size : curve.sizes(max)) {
                     Duration spent = Duration.ofNanos(System.nanoTime() - begin);
                     if (spent.plus(last).toSeconds() > curveSeconds) {
                         leftOut.add(

@@ -52,7 +52,7 @@ final class ApplicationScenarios {
         all.addAll(both("list-old-revision", dataset, Timing.BULK, 1, objects::listOldRevision));
         all.addAll(both("list-keys-only", dataset, Timing.BULK, 1, objects::listKeys));
         all.addAll(both("watch-resume", dataset, Timing.BULK, 1, objects::resumeWatch));
-        // Last of its dataset, because it changes the objects.
+        // This scenario runs last on its dataset, because it changes the objects.
         all.addAll(both("cas-watched", dataset, Timing.APPLICATION, 32, objects::compareAndSwap));
         Dataset export = Dataset.filled("/export/", Dataset.scaled(1_000_000, scale), 1_000);
         all.addAll(both("range-stream", export, Timing.BULK, 1, ApplicationScenarios::stream));

@@ -55,7 +55,7 @@ record Sweep(State state, int valueBytes, int live, int depth) {
         options.put("keys-only", repeated(this::keysOnly));
         options.put("revision", this::revision);
         options.put("compare", this::compare);
-        options.put("delete", this::delete); // Last, because it changes the versions.
+        options.put("delete", this::delete); // Runs last, because it changes the versions.
         List<Scenario> scenarios = new ArrayList<>();
         options.forEach((option, load) -> scenarios.add(
                 Scenario.of(Scenarios.SWEEP + option + "/" + cell, option, dataset, Timing.SWEEP, IN_FLIGHT, load)));

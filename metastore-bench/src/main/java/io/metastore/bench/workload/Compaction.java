@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** W6: one worker puts keys, overwrites them, compacts to the current revision and gets some, each phase by itself. */
+/** W6: one worker puts keys, overwrites them, compacts and reads. Each phase is measured separately. */
 final class Compaction {
     private final Session session;
     private final int keys;

@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The server's disk, if the client knows it: how long it takes to flush, and what it wrote during a workload. */
+/** Measures the fsync latency of the server's disk and its I/O during a workload, if a directory is given. */
 record Disk(@Nullable Path dir, Map<String, Object> flush, Optional<DiskUse> before) {
-    /** No flushes: their time is not looked at. */
+    /** Takes the initial sample. A flush count of 0 skips the fsync probe. */
     static Disk before(@Nullable Path dir, int flushes) throws IOException {
         if (dir == null) {
             return new Disk(null, Map.of(), Optional.empty());
@@ -27,7 +27,7 @@ record Disk(@Nullable Path dir, Map<String, Object> flush, Optional<DiskUse> bef
         return new Disk(dir, facts, DiskUse.of(dir));
     }
 
-    /** What is known after the workload; others that use the disk are in it. */
+    /** Returns the figures since the initial sample. They include the I/O of other processes. */
     Map<String, Object> after() throws IOException {
         Map<String, Object> facts = new LinkedHashMap<>(flush);
         Optional<DiskUse> after = dir == null ? Optional.empty() : DiskUse.of(dir);

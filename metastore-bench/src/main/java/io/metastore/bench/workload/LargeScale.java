@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** W1: each worker puts a new key and gets it again. An operation is the pair, and so is its latency. */
+/** W1: each worker puts a new key and reads it back. The pair counts as one operation. */
 final class LargeScale {
     private LargeScale() {}
 

@@ -22,9 +22,9 @@ final class Mixed {
     enum Mode {
         /** As published: a range reads the whole prefix, which grows with every put. A faster server has more to read. */
         EXACT,
-        /** Keys are used again, and a range has a limit: work that does not grow. */
+        /** Keys are reused and ranges have a limit, so the work per operation stays constant. */
         CAPPED,
-        /** Like capped, but each worker draws what it does next: 40 % puts, 40 % gets, 10 % ranges, 10 % deletes. */
+        /** Like {@link #CAPPED}, but each worker picks at random: 40 % puts, 40 % gets, 10 % ranges, 10 % deletes. */
         RATIO
     }
 
@@ -76,7 +76,7 @@ final class Mixed {
         List<Script> scripts = new ArrayList<>();
         if (mode == Mode.RATIO) {
             for (int w = 0; w < workers; w++) {
-                scripts.add(drawn(w));
+                scripts.add(randomMix(w));
             }
             return scripts;
         }
@@ -100,7 +100,7 @@ final class Mixed {
         return (number, startNanos) -> Call.of(request(role, worker, number));
     }
 
-    private Script drawn(int worker) {
+    private Script randomMix(int worker) {
         SplittableRandom random = new SplittableRandom(SEED + worker);
         return (number, startNanos) -> {
             int draw = random.nextInt(10);

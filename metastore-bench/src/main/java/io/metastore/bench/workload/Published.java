@@ -5,14 +5,14 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The best figures that the project MetaStore in Go (axfor/MetaStore) published for a workload, each measured by itself on
- * one member, one connection, with a mean and nothing else: macOS, Core i5-8279U with 4 cores, 16 GB.
+ * The best results that the Go project axfor/MetaStore published for a workload. They are means for one member and one
+ * connection, on macOS with a four-core Core i5-8279U and 16 GB.
  *
- * @param condition the workload as it ran there
- * @param unit of the rates
- * @param memoryRate of its engine in memory, 0: none published
- * @param rocksRate of its RocksDB engine, 0: none published
- * @param remark what else was published, or why nothing was
+ * @param condition the parameters of the published run
+ * @param unit the unit of throughput
+ * @param memoryRate the throughput of its memory engine, or 0 if none was published
+ * @param rocksRate the throughput of its RocksDB engine, or 0 if none was published
+ * @param remark other published results, or the reason why there are none
  */
 public record Published(String condition, String unit, double memoryRate, double rocksRate, String remark) {
     public static final Published W1 = new Published(
@@ -29,7 +29,7 @@ public record Published(String condition, String unit, double memoryRate, double
     static final Published SINGLE =
             new Published("go test -bench", "op/s", 0, 0, "none: starting and stopping the server was in its times");
 
-    String toText(double here) {
+    String toText(double measuredRate) {
         StringBuilder text = new StringBuilder("  published by MetaStore in Go (")
                 .append(condition)
                 .append("):");
@@ -39,10 +39,10 @@ public record Published(String condition, String unit, double memoryRate, double
                     " memory %.2f %s (here x%.1f), RocksDB %.2f %s (here x%.1f)",
                     memoryRate,
                     unit,
-                    here / memoryRate,
+                    measuredRate / memoryRate,
                     rocksRate,
                     unit,
-                    here / rocksRate));
+                    measuredRate / rocksRate));
         }
         if (!remark.isEmpty()) {
             text.append(memoryRate > 0 ? "; " : " ").append(remark);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** One line of a result: how often something was done, and how long it took. */
+/** The throughput and latency of one kind of operation. */
 record Row(String name, double perSecond, Latency latency) {
 
     static Row of(String name, Phase phase, Latency latency) {
@@ -20,11 +20,11 @@ record Row(String name, double perSecond, Latency latency) {
         return of(name, phase, phase.recorder().operationLatency());
     }
 
-    /** A row for each of these kinds of call that was seen. */
+    /** Returns a row for each of the given kinds that occurred in the phase. */
     static List<Row> ofCalls(Phase phase, CallKind... kinds) {
         List<Row> rows = new ArrayList<>();
         for (CallKind kind : kinds) {
-            if (phase.recorder().saw(kind)) {
+            if (phase.recorder().hasRecorded(kind)) {
                 rows.add(of(kind.label(), phase, phase.recorder().callLatency(kind)));
             }
         }

@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
 
-/** One kind of operation over and over, as a micro-benchmark does it, but from outside: the same for every server. */
+/** Repeats one kind of operation over the network, so that it can be compared between servers. */
 final class SingleOperation {
     /** The operation to repeat. */
     enum Operation {
         PUT,
         GET,
-        /** A put and a delete of its key; the two are timed apart. */
+        /** Puts a key and deletes it. The two calls are timed separately. */
         DELETE,
-        /** A hundred keys with their values. */
+        /** Reads 100 keys with their values. */
         RANGE,
         /** A create-if-absent transaction. */
         TXN,
@@ -29,10 +29,10 @@ final class SingleOperation {
     }
 
     /**
-     * On which keys.
+     * The keys that the operation uses.
      *
-     * @param count keys that are used again and again; 0: a put is always of a new one
-     * @param shared every worker counts over the same keys, else each over its own
+     * @param count the number of keys to reuse, or 0 to put a new key each time
+     * @param shared whether all workers use the same keys
      */
     record Keys(int count, boolean shared, int valueBytes) {
         Keys {
@@ -127,7 +127,7 @@ final class SingleOperation {
             case RANGE -> Call.of(Request.prefix(session.key("/single/read-")));
             case TXN -> Call.of(Request.createIfAbsent(ownKey(worker, number), value));
             case LEASE -> {
-                // As etcd's clients count theirs: any positive id that is not in use.
+                // A client may choose any positive lease ID that is not in use.
                 long lease = (1L << 40) + ((long) worker << 32) + System.nanoTime() % (1L << 31) + 1;
                 yield Call.of(new Request.Grant(lease, TTL_SECONDS))
                         .then(Call.of(new Request.Put(ownKey(worker, number), value, lease)))

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** W2: each worker puts new keys for as long as the time allows. */
+/** W2: each worker puts new keys for a fixed time. */
 final class Sustained {
     private Sustained() {}
 

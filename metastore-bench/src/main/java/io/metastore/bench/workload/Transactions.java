@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** W5: create-if-absent transactions: a put if the key has no version, else a get. */
+/** W5: transactions that put a key if it is absent and read it otherwise. */
 final class Transactions {
     private final Session session;
-    /** Transactions whose key was there before; one thread at a time, until the load is over. */
+    /** Counts transactions whose key already existed. Written in the client's serial context. */
     private long existed;
 
     private Transactions(Session session) {

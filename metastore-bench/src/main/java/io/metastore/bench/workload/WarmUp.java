@@ -18,7 +18,7 @@ final class WarmUp {
 
     private WarmUp() {}
 
-    /** Makes calls of all kinds on one key; only the first time in this process. */
+    /** Makes calls of all kinds on one key. Runs only once per process. */
     static void once(Session session, Duration time) {
         if (!time.isZero() && DONE.compareAndSet(false, true)) {
             byte[] key = session.key("/warm-up");

@@ -33,7 +33,7 @@ final class WatchScale {
         }
     }
 
-    private static final int MOST_PUTS = 10_000_000;
+    private static final int MAX_PUTS = 10_000_000;
     private static final int VALUE_BYTES = 9;
 
     private final Session session;
@@ -42,8 +42,8 @@ final class WatchScale {
     private final EventLedger ledger;
 
     private WatchScale(Session session, Plan plan, Layout layout) {
-        if (plan.endsByTime() || plan.operations() > MOST_PUTS) {
-            throw new IllegalArgumentException("W4 makes a number of puts, at most " + MOST_PUTS + ": use --ops");
+        if (plan.endsByTime() || plan.operations() > MAX_PUTS) {
+            throw new IllegalArgumentException("W4 makes a number of puts, at most " + MAX_PUTS + ": use --ops");
         }
         this.session = session;
         this.plan = plan;

@@ -73,13 +73,13 @@ public final class WorkloadCommand {
                     int streams,
             @Option(names = "--shared-prefix", description = "all watch one prefix, instead of a key each")
                     boolean sharedPrefix) {
-        // So many puts that each watcher of a key of its own sees one.
-        long usualPuts = sharedPrefix ? 1_000 : Math.max(1_000, watchers);
+        // With one key per watcher, there must be enough puts to reach every watcher.
+        long defaultPuts = sharedPrefix ? 1_000 : Math.max(1_000, watchers);
         return run(
                 options,
                 session -> WatchScale.run(
                         session,
-                        options.counted(1, usualPuts),
+                        options.counted(1, defaultPuts),
                         new WatchScale.Layout(
                                 watchers, options.client == ClientKind.JETCD ? watchers : streams, sharedPrefix),
                         0));
@@ -144,7 +144,7 @@ public final class WorkloadCommand {
             if (options.json != null) {
                 Files.writeString(options.json, Json.write(result.toMap()));
             }
-            return result.verdict().isEmpty() ? 0 : 1;
+            return result.failureReasons().isEmpty() ? 0 : 1;
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         } catch (IllegalStateException | IOException e) {

@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Options that all workloads share. What is not given is as it was published. */
+/** Options that all workloads share. The defaults are the parameters that axfor/MetaStore published. */
 final class WorkloadOptions {
     @Option(
             names = "--endpoint",
@@ -89,23 +89,23 @@ final class WorkloadOptions {
         return LoadTarget.of(new ClientEventLoop(), Endpoint.parse(endpoint), connections, serverPid);
     }
 
-    /** For a load that by default ends with a number of operations. */
-    Plan counted(int usualWorkers, long usualOperations) {
-        checkEnd();
-        return seconds > 0 ? timed(usualWorkers, seconds) : countedPlan(usualWorkers, usualOperations);
+    /** Returns the plan of a workload that defaults to a fixed number of operations. */
+    Plan counted(int defaultWorkers, long defaultOperations) {
+        checkLength();
+        return seconds > 0 ? timed(defaultWorkers, seconds) : countedPlan(defaultWorkers, defaultOperations);
     }
 
-    /** For a load that by default ends with the time. */
-    Plan timed(int usualWorkers, double usualSeconds) {
-        checkEnd();
+    /** Returns the plan of a workload that defaults to a fixed duration. */
+    Plan timed(int defaultWorkers, double defaultSeconds) {
+        checkLength();
         if (operations > 0) {
-            return countedPlan(usualWorkers, operations);
+            return countedPlan(defaultWorkers, operations);
         }
-        return new Plan(orUsual(usualWorkers), 0, duration(seconds > 0 ? seconds : usualSeconds), rate);
+        return new Plan(workersOr(defaultWorkers), 0, duration(seconds > 0 ? seconds : defaultSeconds), rate);
     }
 
-    private Plan countedPlan(int usualWorkers, long usualOperations) {
-        return new Plan(orUsual(usualWorkers), operations > 0 ? operations : usualOperations, limit(), rate);
+    private Plan countedPlan(int defaultWorkers, long defaultOperations) {
+        return new Plan(workersOr(defaultWorkers), operations > 0 ? operations : defaultOperations, limit(), rate);
     }
 
     Duration limit() {
@@ -116,17 +116,17 @@ final class WorkloadOptions {
         return strict ? 0 : published;
     }
 
-    private int orUsual(int usualWorkers) {
-        return workers == 0 ? usualWorkers : workers;
+    private int workersOr(int defaultWorkers) {
+        return workers == 0 ? defaultWorkers : workers;
     }
 
-    private void checkEnd() {
+    private void checkLength() {
         if (operations < 0 || seconds < 0 || (operations > 0 && seconds > 0)) {
             throw new IllegalArgumentException("give a positive value for either --ops or --seconds");
         }
     }
 
-    /** Of the client; our own needs none. */
+    /** Returns the client's warm-up time. Only jetcd needs one. */
     Duration warmUp() {
         return client == ClientKind.OWN || warmupSeconds == 0 ? Duration.ZERO : duration(warmupSeconds);
     }

@@ -42,8 +42,8 @@ public record WorkloadResult(
         return new WorkloadResult(id, title, rows, all, phase, errors, allowedErrorPercent, failures, published);
     }
 
-    /** Why it failed; empty if it did not. */
-    List<String> verdict() {
+    /** Returns the reasons why the workload failed; empty if it passed. */
+    List<String> failureReasons() {
         List<String> reasons = new ArrayList<>(failures);
         long done =
                 rows.stream().limit(1).mapToLong(row -> row.latency().count()).sum();
@@ -66,7 +66,7 @@ public record WorkloadResult(
         errors.byText()
                 .forEach((message, count) -> text.append(String.format(Locale.ROOT, "    %d x %s\n", count, message)));
         text.append(published.toText(rows.get(0).perSecond()));
-        verdict().forEach(reason -> text.append("  FAILED: ").append(reason).append('\n'));
+        failureReasons().forEach(reason -> text.append("  FAILED: ").append(reason).append('\n'));
         return text.toString();
     }
 
@@ -98,7 +98,7 @@ public record WorkloadResult(
         map.put("errors_by_code", errors.byCode());
         map.put("error_texts", errors.byText());
         map.put("allowed_error_percent", allowedErrorPercent);
-        map.put("failures", verdict());
+        map.put("failures", failureReasons());
         map.put("published", published.toMap());
         return map;
     }

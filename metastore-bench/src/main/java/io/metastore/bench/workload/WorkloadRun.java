@@ -23,7 +23,7 @@ public record WorkloadRun(
         return result;
     }
 
-    /** Runs it, with the arguments that follow {@code metastore-bench workload}. */
+    /** Runs a workload with the arguments that follow {@code metastore-bench workload}. */
     public static WorkloadRun of(List<String> arguments) {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text, true);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Timeout;
 class GcLogTest {
 
     @Test
-    void readsAJvmsPauses() {
+    void parsesJvmPauses() {
         assertThat(GcLog.parse("""
                 {"msg":"ready to serve client requests"}
                 [1.234s][info][gc] Using Parallel
@@ -20,14 +20,14 @@ class GcLogTest {
     }
 
     @Test
-    void readsWhereGoStopsTheWorld() {
+    void parsesGoPauses() {
         assertThat(GcLog.parse("""
                 gc 1 @0.010s 3%: 0.250+1.1+0.500 ms clock, 0.02+0.3/0.4/0+0.1 ms cpu, 4->4->1 MB, 5 MB goal, 2 P
                 """)).isEqualTo(new GcLog(1, 0.75, 0.5));
     }
 
     @Test
-    void isCountedFromAMoment() {
+    void subtractsAnEarlierSample() {
         assertThat(new GcLog(5, 10, 4).since(new GcLog(2, 7.5, 3))).isEqualTo(new GcLog(3, 2.5, 4));
     }
 }

@@ -19,7 +19,7 @@ class ServerProcessTest {
     @TempDir
     private Path dir;
 
-    private ServerProgram contender(String script) throws Exception {
+    private ServerProgram program(String script) throws Exception {
         Path program = dir.resolve("server");
         Files.writeString(program, "#!/bin/sh\n" + script);
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -40,9 +40,9 @@ class ServerProcessTest {
     }
 
     @Test
-    void isReadyWhenItSaysSo() throws Exception {
+    void startsSuspendsResumesAndStopsAServer() throws Exception {
         ServerProgram sleeper =
-                contender("echo \"$@\"; echo '{\"msg\":\"ready to serve client requests\"}'; exec sleep 60");
+                program("echo \"$@\"; echo '{\"msg\":\"ready to serve client requests\"}'; exec sleep 60");
 
         ServerProcess server = new ServerProcess(sleeper, dir.resolve("a"), MemberConfig.alone(Ports.free()), 1 << 20);
         long pid = server.pid();
@@ -67,7 +67,7 @@ class ServerProcessTest {
     }
 
     @Test
-    void foundersOfAClusterAreToldOfEachOther() {
+    void initialClusterListsAllInitialMembers() {
         List<MemberConfig> members =
                 MemberConfig.initialMembers(List.of(new Ports(1, 11), new Ports(2, 12), new Ports(3, 13)));
         String all = "m1=http://127.0.0.1:11,m2=http://127.0.0.1:12,m3=http://127.0.0.1:13";
@@ -79,7 +79,7 @@ class ServerProcessTest {
     }
 
     @Test
-    void whoComesLaterIsToldOfTheOthers() {
+    void joiningMemberListsTheExistingMembers() {
         List<MemberConfig> members = MemberConfig.initialMembers(List.of(new Ports(1, 11), new Ports(2, 12)));
         assertThat(MemberConfig.joining(members, "late", new Ports(3, 13)))
                 .isEqualTo(new MemberConfig(
@@ -90,8 +90,8 @@ class ServerProcessTest {
     }
 
     @Test
-    void aServerThatEndsSaysWhatItSaid() throws Exception {
-        ServerProgram broken = contender("echo 'unknown flag'; exit 2");
+    void failedStartReportsTheServerOutput() throws Exception {
+        ServerProgram broken = program("echo 'unknown flag'; exit 2");
 
         try (ServerProcess server =
                 new ServerProcess(broken, dir.resolve("b"), MemberConfig.alone(Ports.free()), 1 << 20)) {
@@ -102,17 +102,17 @@ class ServerProcessTest {
     }
 
     @Test
-    void ofOneThatEndedByItselfItIsToldHow() throws Exception {
-        ServerProgram dying = contender("echo 'out of memory'; exit 3");
+    void unexpectedExitIsLoggedOnce() throws Exception {
+        ServerProgram dying = program("echo 'out of memory'; exit 3");
         ServerProcess server = new ServerProcess(dying, dir.resolve("c"), MemberConfig.alone(Ports.free()), 1 << 20);
         assertThatThrownBy(server::awaitReady).isInstanceOf(IllegalStateException.class);
         while (server.isAlive()) {
             Thread.onSpinWait();
         }
 
-        ByteArrayOutputStream told = new ByteArrayOutputStream();
+        ByteArrayOutputStream stderr = new ByteArrayOutputStream();
         PrintStream before = System.err;
-        System.setErr(new PrintStream(told, true, UTF_8));
+        System.setErr(new PrintStream(stderr, true, UTF_8));
         try {
             server.close();
             server.close();
@@ -120,11 +120,11 @@ class ServerProcessTest {
             System.setErr(before);
         }
 
-        assertThat(told.toString(UTF_8)).containsOnlyOnce("exited unexpectedly with 3; last output: out of memory");
+        assertThat(stderr.toString(UTF_8)).containsOnlyOnce("exited unexpectedly with 3; last output: out of memory");
     }
 
     @Test
-    void aMissingProgramIsSaidAtOnce() {
+    void rejectsAMissingExecutable() {
         assertThatThrownBy(() -> new ServerProgram("etcd", dir.resolve("none"), List.of()))
                 .hasMessageContaining("no executable");
         assertThatThrownBy(() -> ServerProgram.of("no-such-program", null, List.of(), List.of()))

@@ -86,33 +86,33 @@ class CompareCommandTest {
     @Test
     @Tag("slow")
     @Timeout(180)
-    void measuresThreeMembersAsOneServer() throws Exception {
+    void measuresAThreeMemberCluster() throws Exception {
         Path json = dir.resolve("numbers.json");
 
         int exitCode = compareFakes("--rows=three-put-50", "--alternations=1", "--json=" + json);
 
         assertThat(exitCode).isZero();
         assertThat(out.toString()).contains("| three-put-50");
-        // Programs of three processes together.
+        // CPU time is summed over the three members.
         assertThat(Files.readString(json)).contains("\"server_cpu_us_per_op_by_thread\"");
     }
 
     @Test
     @Tag("slow")
     @Timeout(180)
-    void killsALeaderAndAsksTheOthers() throws Exception {
+    void measuresFailoverThroughTheFollowers() throws Exception {
         int exitCode =
                 compareFakes("--rows=three-failover", "--alternations=2", "--json=" + dir.resolve("numbers.json"));
 
         assertThat(exitCode).isZero();
-        // Fakes do not elect: whoever is asked next answers at once.
+        // Fakes need no election, so the surviving members respond at once.
         assertThat(out.toString()).containsPattern("\\| three-failover \\| leader killed[^|]+\\| 0\\.");
     }
 
     @Test
     @Tag("slow")
     @Timeout(180)
-    void measuresWhatOursAloneDoesWithMoreAndWhatPutsDoBesideALongCall() throws Exception {
+    void measuresFeatureOverheadAndPutsDuringMaintenance() throws Exception {
         Path json = dir.resolve("numbers.json");
 
         int exitCode = compareFakes(
@@ -136,7 +136,7 @@ class CompareCommandTest {
 
     @Test
     @Timeout(20)
-    void refusesAStoreOfNothing() {
+    void rejectsADataSizeOfZero() {
         assertThat(compare("--defrag-gigabytes=0", "--etcd=none")).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(err.toString()).contains("gigabytes: 0.0");
     }
@@ -144,7 +144,7 @@ class CompareCommandTest {
     @Test
     @Tag("slow")
     @Timeout(180)
-    void measuresBothInTurnAndLeavesNothing() throws Exception {
+    void alternatesServersAndCleansUp() throws Exception {
         Path json = dir.resolve("numbers.json");
 
         int exitCode = compareFakes("--rows=startup,put-50,watch-100", "--alternations=2", "--json=" + json);

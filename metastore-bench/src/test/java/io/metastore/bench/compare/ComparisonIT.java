@@ -27,8 +27,8 @@ class ComparisonIT {
     @TempDir
     private Path dir;
 
-    /** Notes its name whenever it is asked for a remark. */
-    private record Noting(String name, ServerProgram program, List<String> notes) implements ServerSetup {
+    /** Records its name on each call of {@code remark}. */
+    private record RecordingSetup(String name, ServerProgram program, List<String> notes) implements ServerSetup {
         @Override
         public Optional<String> remark(ServerProcess server) {
             notes.add(name);
@@ -50,7 +50,7 @@ class ComparisonIT {
                 "--work-dir=" + dir.resolve("work"));
         ServerProgram fake = new ServerProgram("fake", FakeEtcd.program(dir), List.of());
         List<String> notes = new ArrayList<>();
-        List<ServerSetup> sides = List.of(new Noting("one", fake, notes), new Noting("other", fake, notes));
+        List<ServerSetup> sides = List.of(new RecordingSetup("one", fake, notes), new RecordingSetup("other", fake, notes));
 
         AtomicInteger loads = new AtomicInteger();
         Scenario numbered = Scenario.of(

@@ -17,7 +17,7 @@ class RateCheckTest {
     }
 
     @Test
-    void halfOfEtcdsRateIsEnough() {
+    void passesAtHalfOfEtcdThroughput() {
         assertThat(failure(0.5)).isNull();
     }
 
@@ -27,7 +27,7 @@ class RateCheckTest {
     }
 
     @Test
-    void farBelowThreeTimesIsAFailure() {
+    void failsAfterThreeLowRatios() {
         assertThat(failure(0.1, 0.2, 0.3)).isEqualTo("ours is [0.1, 0.2, 0.3] of etcd's, below 0.5 each time");
     }
 }

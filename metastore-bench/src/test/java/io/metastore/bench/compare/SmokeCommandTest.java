@@ -41,7 +41,7 @@ class SmokeCommandTest {
 
     @Test
     @Tag("slow")
-    void runsEveryWorkloadAndLeavesNothing() throws Exception {
+    void runsEveryWorkloadAndCleansUp() throws Exception {
         assertThat(smoke(FakeEtcd.program(dir))).isZero();
 
         assertThat(out.toString()).contains("W1 large scale", "W6 compaction", "load-test: 12 passed, 0 failed");
@@ -53,7 +53,7 @@ class SmokeCommandTest {
 
     @Test
     @Tag("slow")
-    void aServerThatRefusesPutsFailsWhatPuts() throws Exception {
+    void rejectedPutsFailTheWorkloadsThatPut() throws Exception {
         assertThat(smoke(FakeEtcd.program(dir), "--metastore-arg=--fault=FAILED_PUTS"))
                 .isEqualTo(1);
 

@@ -23,7 +23,7 @@ class WindowRowTest {
         return result(operations, p99, errors, foreign, 10_000);
     }
 
-    private static LoadResult costing(long serverNanos) {
+    private static LoadResult withServerCpu(long serverNanos) {
         return result(100, 10, 0, 0, serverNanos);
     }
 
@@ -62,20 +62,20 @@ class WindowRowTest {
     }
 
     @Test
-    void whatAnOperationCostsIsComparedPerAlternation() {
+    void cpuRatiosArePerAlternation() {
         WindowRow row = row(
                 null,
                 null,
-                new Alternation(costing(10_000), costing(11_000)),
-                new Alternation(costing(20_000), costing(20_000)),
-                new Alternation(costing(10_000), costing(12_000)));
+                new Alternation(withServerCpu(10_000), withServerCpu(11_000)),
+                new Alternation(withServerCpu(20_000), withServerCpu(20_000)),
+                new Alternation(withServerCpu(10_000), withServerCpu(12_000)));
 
         assertThat(row.cpuRatio()).isEqualTo(new Spread(1.1, 1, 1.2));
         assertThat(row.cells()).contains("1.10 (1.00..1.20)");
     }
 
     @Test
-    void severalStartsCountEachByAllItsWindows() {
+    void eachServerStartIsOneSample() {
         Alternation even = new Alternation(result(100, 10, 0, 0), result(100, 10, 0, 0));
         Alternation stalled = new Alternation(result(100, 10, 0, 0), result(40, 10, 0, 0));
         Report report = new Report(Map.of(), "etcd", 1);
@@ -111,7 +111,7 @@ class WindowRowTest {
     }
 
     @Test
-    void theMedianOfAnEvenNumberLiesBetween() {
+    void medianOfAnEvenCountAveragesTheMiddleValues() {
         assertThat(Spread.of(4, 1, 3, 2)).isEqualTo(new Spread(2.5, 1, 4));
         assertThat(Spread.of(List.of())).isEqualTo(Spread.NONE);
     }

@@ -10,7 +10,7 @@ class EventLedgerTest {
     private final EventLedger ledger = new EventLedger(3, 2);
 
     @Test
-    void onlyAcknowledgedPutsMustBringEvents() {
+    void expectsEventsOnlyForAcknowledgedPuts() {
         ledger.begin(1);
         int second = ledger.begin(2);
         assertThat(ledger.expected()).isZero();
@@ -22,7 +22,7 @@ class EventLedgerTest {
     }
 
     @Test
-    void anEventTooManyOfOnePutDoesNotMakeUpForAnother() {
+    void duplicateEventDoesNotHideAMissingOne() {
         int first = ledger.begin(1);
         int second = ledger.begin(2);
         ledger.acknowledged(first, 3);
@@ -63,7 +63,7 @@ class EventLedgerTest {
     }
 
     @Test
-    void aPutThatNobodyMadeIsUnexpected() {
+    void rejectsTheEventOfAnUnknownPut() {
         ledger.begin(1);
         assertThat(ledger.event(1, 2)).isFalse();
         assertThat(ledger.event(-1, 2)).isFalse();

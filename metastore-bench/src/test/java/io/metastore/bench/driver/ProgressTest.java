@@ -22,7 +22,7 @@ class ProgressTest {
     }
 
     @Test
-    void elsewhereThanOnATerminalALineNowAndThen() {
+    void printsPeriodicLinesWithoutATerminal() {
         Progress progress = progress(false);
         progress.begin("W1", 1000, Duration.ofMinutes(10));
         pass(4.9);
@@ -39,7 +39,7 @@ class ProgressTest {
     }
 
     @Test
-    void onATerminalABarThatOverwritesItself() {
+    void redrawsABarOnATerminal() {
         Progress progress = progress(true);
         progress.begin("W1", 1000, Duration.ofMinutes(10));
         pass(1);
@@ -60,7 +60,7 @@ class ProgressTest {
     }
 
     @Test
-    void aLoadThatEndsByTimeCountsItsTime() {
+    void timedLoadShowsProgressByElapsedTime() {
         Progress progress = progress(false);
         progress.begin("W2", 0, Duration.ofSeconds(30));
         pass(6);

@@ -29,9 +29,9 @@ class WorkerPoolTest {
         }
     }
 
-    /** However late a worker gets to an operation, its time runs from when it was due. */
+    /** Latency counts from the scheduled start, even if a worker starts the operation late. */
     @Test
-    void operationsOfAnOpenLoopAreDueAtEqualDistances() throws Exception {
+    void openLoopSchedulesAtEqualIntervals() throws Exception {
         List<Long> due = new ArrayList<>();
         try (FakeEtcd etcd = new FakeEtcd()) {
             Phase phase = run(etcd, new Plan(1, 50, Duration.ofSeconds(30), 10_000), (number, startNanos) -> {
@@ -48,7 +48,7 @@ class WorkerPoolTest {
     }
 
     @Test
-    void aTimeAndARateMakeANumberOfOperations() throws Exception {
+    void durationAndRateDetermineTheOperationCount() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Phase phase = run(
                     etcd,
@@ -60,7 +60,7 @@ class WorkerPoolTest {
     }
 
     @Test
-    void aNumberOfOperationsThatDoesNotFitTheTimeIsSaid() throws Exception {
+    void reportsATimeoutBeforeAllOperationsComplete() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Phase phase = run(
                     etcd,
@@ -72,8 +72,8 @@ class WorkerPoolTest {
     }
 
     @Test
-    @SuppressWarnings("try") // closed in the middle: that is the point
-    void theConnectionsEndFailsWhoeverWorksOnIt() throws Exception {
+    @SuppressWarnings("try") // the test closes the server during the load
+    void lostConnectionFailsItsWorkers() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Phase phase = run(etcd, new Plan(4, 0, Duration.ofSeconds(30), 0), (number, startNanos) -> {
                 if (number == 10) {
@@ -87,9 +87,9 @@ class WorkerPoolTest {
         }
     }
 
-    /** The second call of an operation is only made when the first went well. */
+    /** The second call of an operation is made only if the first succeeds. */
     @Test
-    void aFailedCallEndsItsOperation() throws Exception {
+    void failedCallAbortsItsOperation() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.FAILED_PUTS)) {
             Phase phase = run(etcd, new Plan(2, 5, Duration.ofSeconds(30), 0), (number, startNanos) -> Call.of(
                             Request.put(bytes("k"), bytes("v")))
@@ -102,7 +102,7 @@ class WorkerPoolTest {
     }
 
     @Test
-    void aWrongAnswerIsAnError() throws Exception {
+    void wrongResponseIsAnError() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Phase phase = run(
                     etcd,

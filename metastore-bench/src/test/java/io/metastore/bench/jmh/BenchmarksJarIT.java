@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is packaged runs: with its service files, native libraries and log configuration, in a JVM that JMH forks. */
+/** Runs the packaged jar in a JMH fork, to check its service files, native libraries and log configuration. */
 @Timeout(value = 90, unit = TimeUnit.SECONDS)
 class BenchmarksJarIT {
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int TIMEOUT_SECONDS = 60;
 
     @TempDir
     Path directory;
@@ -65,11 +65,11 @@ class BenchmarksJarIT {
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            boolean ended = jmh.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            String said = Files.readString(output);
-            assertThat(ended).as(said).isTrue();
-            assertThat(jmh.exitValue()).as(said).isZero();
-            return said;
+            boolean exited = jmh.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            String jmhOutput = Files.readString(output);
+            assertThat(exited).as(jmhOutput).isTrue();
+            assertThat(jmh.exitValue()).as(jmhOutput).isZero();
+            return jmhOutput;
         } finally {
             jmh.descendants().forEach(ProcessHandle::destroyForcibly);
             jmh.destroyForcibly();

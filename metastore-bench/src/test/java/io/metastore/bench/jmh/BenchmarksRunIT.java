@@ -23,7 +23,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Runs each benchmark for a moment, in this JVM, so that none rots. What it measures so means nothing. */
+/** Runs each benchmark briefly in this JVM to check that it works. The timings are ignored. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class BenchmarksRunIT {
 
@@ -52,7 +52,7 @@ class BenchmarksRunIT {
 
     @ParameterizedTest
     @CsvSource({"io.metastore.bench.jmh.KvBenchmark.mixed", "io.metastore.bench.jmh.StoreBenchmark.mixed"})
-    void theOtherEngineAndTransportServeToo(String name) throws RunnerException {
+    void runsWithTheOtherEngineAndTransport(String name) throws RunnerException {
         run(options(name).param("engine", "memory").param("transport", "inprocess"));
     }
 

@@ -18,7 +18,7 @@ class CompactLoadTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     @Test
-    void aStoreThatIsCompactedAlreadyIsNoFailure(@TempDir Path dir) throws Exception {
+    void acceptsAnAlreadyCompactedStore(@TempDir Path dir) throws Exception {
         try (MetaStoreServer server =
                         MetaStoreServer.builder().dataDir(dir).build().start();
                 LoadTarget target = LoadTarget.of(

@@ -27,7 +27,7 @@ class DeleteLoadTest {
     }
 
     @Test
-    void deletesItsPrefixPageByPageAndNothingBesideIt(@TempDir Path dir) throws Exception {
+    void deletesOnlyItsPrefixInPages(@TempDir Path dir) throws Exception {
         try (MetaStoreServer server =
                         MetaStoreServer.builder().dataDir(dir).build().start();
                 LoadTarget target = LoadTarget.of(

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Every load for a moment against a grpc-java server; what the server did wrong must be told. */
+/** Runs every load briefly against a fake server, and checks that injected faults are reported. */
 @Timeout(60)
 class LoadCommandTest {
     private static CommandRun load(FakeEtcd etcd, String command) {
@@ -60,7 +60,7 @@ class LoadCommandTest {
     }
 
     @Test
-    void everyKindTellsItsOptions() {
+    void everyLoadHasHelp() {
         CommandRun run = CommandRun.of(List.of("load", "fill", "--help"));
 
         assertThat(run.exitCode()).isZero();
@@ -131,7 +131,7 @@ class LoadCommandTest {
     }
 
     @Test
-    void nobodyListeningIsSaidAtOnce() throws Exception {
+    void reportsARefusedConnection() throws Exception {
         CommandRun run = load(CommandRun.deadEndpoint(), "put");
 
         assertThat(run.exitCode()).isNotZero();
@@ -149,7 +149,7 @@ class LoadCommandTest {
                 "range --keys 10 --page-keys 11",
                 "put --connections 0"
             })
-    void refusesWhatMakesNoSense(String command) throws Exception {
+    void rejectsInvalidArguments(String command) throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             CommandRun run = load(etcd, command);
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ways in that loads take beside gRPC in the clear, and the calls that take long. */
+/** Tests loads with auth, TLS and the JSON gateway, and long-running calls. */
 @Timeout(60)
 class LoadsTest {
     private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -53,12 +53,12 @@ class LoadsTest {
     }
 
     @Test
-    void aUserOfTheKeysOnlyIsMadeAndLetIn() throws Exception {
+    void authenticatesAUserRestrictedToTheKeyPrefix() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
-            Loads anybody = loads(etcd.endpoint(), Access.PLAIN);
-            AuthTokens tokens = anybody.driver()
+            Loads anonymous = loads(etcd.endpoint(), Access.PLAIN);
+            AuthTokens tokens = anonymous.driver()
                     .admin(LIMIT)
-                    .enableAuth(anybody.keys().all().key());
+                    .enableAuth(anonymous.keys().all().key());
 
             assertThat(tokens).isEqualTo(new AuthTokens("token.bench", "token.root"));
             assertThat(etcd.auth().granted())
@@ -71,29 +71,29 @@ class LoadsTest {
                             "user bench",
                             "bench is bench",
                             "on");
-            assertThat(anybody.put(SHORT).errorTexts()).containsKey("PERMISSION_DENIED: etcdserver: permission denied");
-            assertThat(anybody.withToken(tokens.user()).put(SHORT).errors()).isZero();
-            assertThat(anybody.withToken(tokens.user()).compact(LIMIT).errors()).isPositive();
-            assertThat(anybody.withToken(tokens.root()).compact(LIMIT).errors()).isZero();
+            assertThat(anonymous.put(SHORT).errorTexts()).containsKey("PERMISSION_DENIED: etcdserver: permission denied");
+            assertThat(anonymous.withToken(tokens.user()).put(SHORT).errors()).isZero();
+            assertThat(anonymous.withToken(tokens.user()).compact(LIMIT).errors()).isPositive();
+            assertThat(anonymous.withToken(tokens.root()).compact(LIMIT).errors()).isZero();
         }
     }
 
     @Test
-    void loadsComeInOverTls(@TempDir Path dir) throws Exception {
+    void loadsRunOverTls(@TempDir Path dir) throws Exception {
         ServerCertificate certificate = ServerCertificate.make(dir);
         try (FakeEtcd etcd = new FakeEtcd(
                 certificate.certificate().toFile(), certificate.key().toFile())) {
             Loads loads = loads(etcd.endpoint(), certificate.access());
 
             assertThat(loads.fill(10, 4, LIMIT).operations()).isEqualTo(50);
-            LoadResult got = loads.get(SHORT);
-            assertThat(got.errors()).isZero();
-            assertThat(got.operations()).isPositive();
+            LoadResult gets = loads.get(SHORT);
+            assertThat(gets.errors()).isZero();
+            assertThat(gets.operations()).isPositive();
         }
     }
 
     @Test
-    void aSnapshotIsMeasuredAndOneThatIsTooShortIsAnError() throws Exception {
+    void measuresASnapshotAndRejectsAShortOne() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
 
@@ -157,21 +157,21 @@ class LoadsTest {
     }
 
     @Test
-    void putsBesideSomethingTellTheirLongestSilence() throws Exception {
+    void backgroundPutsReportTheirLongestStall() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             long end = System.nanoTime() + Duration.ofMillis(100).toNanos();
             LoadResult puts = loads(etcd.endpoint(), Access.PLAIN)
                     .putWhile(() -> System.nanoTime() < end, Duration.ofMillis(5), 4);
 
             assertThat(puts.operations()).isPositive();
-            assertThat(puts.more().get(LoadResult.LONGEST_SILENCE))
+            assertThat(puts.more().get(LoadResult.LONGEST_STALL))
                     .isInstanceOfSatisfying(
                             Double.class, millis -> assertThat(millis).isPositive());
         }
     }
 
     @Test
-    void theGatewayGetsPutsInBase64AndItsRefusalsAreErrors() throws IOException {
+    void gatewayPutsUseBase64AndCountRejectionsAsErrors() throws IOException {
         Map<String, Integer> seen = new ConcurrentHashMap<>();
         AtomicBoolean refuses = new AtomicBoolean();
         AtomicInteger requests = new AtomicInteger();

@@ -15,23 +15,23 @@ class DiskUseTest {
             """;
 
     @Test
-    void readsTheDiskOfADevice() {
+    void parsesTheCountersOfADevice() {
         assertThat(DiskUse.parse(DISKSTATS, 253 << 8)).hasValue(new DiskUse(80 * 512, 900, 33, 1288 * 512));
         assertThat(DiskUse.parse(DISKSTATS, 0x10fd01)).hasValue(new DiskUse(2 * 512, 1, 4, 512));
     }
 
     @Test
-    void knowsNothingOfWhatIsNoDisk() {
+    void unknownDeviceHasNoCounters() {
         assertThat(DiskUse.parse(DISKSTATS, 0x35)).isEmpty();
     }
 
     @Test
-    void asksTheKernelForARealFile() throws Exception {
+    void samplingARealPathDoesNotThrow() throws Exception {
         assertThat(DiskUse.of(Path.of("/"))).isNotNull();
     }
 
     @Test
-    void isCountedFromAMoment() {
+    void subtractsAnEarlierSample() {
         assertThat(new DiskUse(100, 9, 7, 5).since(new DiskUse(60, 4, 5, 3))).isEqualTo(new DiskUse(40, 5, 2, 2));
     }
 }

@@ -27,7 +27,7 @@ class LatencyTest {
     }
 
     @Test
-    void takesDurationsOfAnySize() {
+    void clampsOutOfRangeDurations() {
         Histogram histogram = Latency.newHistogram();
         Latency.record(histogram, -5);
         Latency.record(histogram, Long.MAX_VALUE);
@@ -35,7 +35,7 @@ class LatencyTest {
     }
 
     @Test
-    void measuresTheDiskAndLeavesNothing(@TempDir Path dir) throws Exception {
+    void diskProbeDeletesItsFile(@TempDir Path dir) throws Exception {
         Latency disk = DiskProbe.run(dir, 20);
         assertThat(disk.count()).isEqualTo(20);
         assertThat(dir).isEmptyDirectory();

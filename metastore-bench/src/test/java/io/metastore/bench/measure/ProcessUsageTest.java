@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class ProcessUsageTest {
     @Test
-    void readsCpuTimeBehindAnOddName() {
+    void parsesCpuTimeAfterANameWithParentheses() {
         String stat = "42 (a) (b 1) S 1 42 42 0 -1 4194560 100 0 0 0 123 45 6 7 20 0 9 0 100 1000 200";
         assertThat(ProcessUsage.parseCpuNanos(stat)).isEqualTo((123 + 45) * 10_000_000L);
     }
@@ -21,14 +21,14 @@ class ProcessUsageTest {
     }
 
     @Test
-    void knowsThisProcess() {
+    void samplesTheCurrentProcess() {
         long pid = ProcessHandle.current().pid();
         assertThat(ProcessUsage.memory(pid).residentBytes()).isPositive();
         assertThat(ProcessUsage.cpuNanos(pid)).isPositive();
     }
 
     @Test
-    void whatNeitherSideUsedIsForeign() {
+    void foreignCpuExcludesClientAndServer() {
         int cpus = Runtime.getRuntime().availableProcessors();
         CpuSample before = new CpuSample(0, 0, 0, 0, Map.of());
         CpuSample after = new CpuSample(1_000, 300, 200, 500 + 100L * cpus, Map.of());
@@ -36,14 +36,14 @@ class ProcessUsageTest {
     }
 
     @Test
-    void threadsThatCameOrWentCountWhatIsKnown() {
+    void handlesThreadsThatStartOrExitBetweenSamples() {
         CpuSample before = new CpuSample(0, 0, 0, 0, Map.of("apply", 5L, "read", 7L, "gone", 3L));
         CpuSample after = new CpuSample(1, 0, 0, 0, Map.of("apply", 9L, "read", 4L, "new", 2L));
         assertThat(before.until(after).serverThreads()).isEqualTo(Map.of("apply", 4L, "read", 0L, "new", 2L));
     }
 
     @Test
-    void threadsAreKnownByTheirNamesWithoutNumbers() {
+    void stripsNumericSuffixesFromThreadNames() {
         assertThat(ProcessUsage.parseRole("7 (metastore-m-grpc-io-1-2) S 1")).isEqualTo("metastore-m-grpc-io");
         assertThat(ProcessUsage.parseRole("7 (GC Thread#0) S 1")).isEqualTo("GC Thread");
         assertThat(ProcessUsage.parseRole("7 (odd) (name) S 1")).isEqualTo("odd) (name");
@@ -51,10 +51,10 @@ class ProcessUsageTest {
     }
 
     @Test
-    void threadsOfAProcessTogetherUseNoMoreThanItUses() {
+    void threadCpuDoesNotExceedProcessCpu() {
         long pid = ProcessHandle.current().pid();
         Map<String, Long> threads = ProcessUsage.threadNanos(pid);
-        // Each figure is rounded by itself.
+        // Each thread's time is rounded separately.
         long roundedUp = 10_000_000L * Thread.getAllStackTraces().size() + 100_000_000L;
         assertThat(threads).isNotEmpty();
         assertThat(threads.values().stream().mapToLong(Long::longValue).sum())
@@ -63,7 +63,7 @@ class ProcessUsageTest {
     }
 
     @Test
-    void interruptsAreNotForeign() {
+    void machineCpuExcludesInterrupts() {
         assertThat(CpuSample.parseMachineNanos("cpu  1 2 4 800 160 320 640 8 0 0\ncpu0 9 9 9\n"))
                 .isEqualTo((1 + 2 + 4 + 8) * 10_000_000L);
     }

@@ -15,7 +15,7 @@ class RepetitionTest {
             Recording.begin(Profile.MOMENT, List.of(Recording.ETCD, Recording.OURS), Map.of());
     private final List<WorkloadScenario> rows = new ArrayList<>();
 
-    /** A row whose ratios are the low and the high one in turn. */
+    /** Records a row whose ratio alternates between the low and the high value. */
     private void measured(String id, int rounds, double low, double high) {
         rows.add(new WorkloadScenario(id, "", 5));
         for (int round = 0; round < rounds; round++) {
@@ -33,7 +33,7 @@ class RepetitionTest {
     }
 
     @Test
-    void takesTheRowThatScattersMostForItsSizeAndItsRounds() {
+    void choosesTheRowWithTheHighestRelativeError() {
         measured("large", 5, 15, 17);
         measured("wide", 5, 2, 3);
         measured("wider but long", 40, 2, 4);
@@ -43,16 +43,16 @@ class RepetitionTest {
     }
 
     @Test
-    void doesNotTrustFiveRoundsThatAgree() {
+    void repeatsARowAfterOnlyFiveEqualRounds() {
         measured("put", 5, 2, 2);
 
         assertThat(next()).contains("put");
     }
 
     @Test
-    void endsWhenMoreRoundsWouldTellNothing() {
+    void stopsWhenNoRowNeedsMoreRounds() {
         measured("steady", 10, 2, 2.1);
-        measured("never steady", Repetition.MOST_ROUNDS, 1, 4);
+        measured("never steady", Repetition.MAX_ROUNDS, 1, 4);
         measured("once", 1, 1, 1);
         measured("failed", 5, 1, 4);
         recording.fail("failed", Recording.ETCD, "connection lost");

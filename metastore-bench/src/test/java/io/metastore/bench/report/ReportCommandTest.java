@@ -16,10 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** The report from figures that were recorded, and a run of the smallest profile against a member in this JVM. */
+/** Renders a report from recorded figures, and runs the smallest profile against an embedded member. */
 @Timeout(60)
 class ReportCommandTest {
-    /** Those of the report that MetaStore in Go published, in its order. */
+    /** The headings of axfor/MetaStore's report, in order. */
     private static final List<String> HEADINGS = List.of(
             "# MetaStore Performance Test Report",
             "## Executive Summary",
@@ -57,7 +57,7 @@ class ReportCommandTest {
             "## Appendix A: Raw Test Logs",
             "## Appendix B: Benchmark Data");
 
-    /** What ours has beside them. */
+    /** The headings that only our report has. */
     private static final List<String> MORE_HEADINGS = List.of(
             "### 6. Compaction Test",
             "### 7. Restart Test",
@@ -83,7 +83,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void hasTheHeadingsThatWerePublishedAndNothingOpen() throws Exception {
+    void hasAllHeadingsAndNoPlaceholders() throws Exception {
         String report = fromRecorded();
 
         List<String> headings = report.lines()
@@ -96,7 +96,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void showsOursBesideEtcdsAndWhatWasPublished() throws Exception {
+    void showsBothServersAndThePublishedResults() throws Exception {
         assertThat(fromRecorded())
                 .contains("| Large-scale load, PUT+GET pairs/s | 538 | 4,391 | 0.12 | 1,014.59 / 372.68 | 0.53 |")
                 .contains("| Throughput, txn/s | 3,343 (2,229..4,457) | 5,559 | 0.40 | none; its gate was 150 |")
@@ -104,7 +104,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void holdsItsRatiosAgainstThoseOfAnEarlierRun() {
+    void comparesRatiosWithAnEarlierRun() {
         String figures = "src/test/resources/report/figures.json";
 
         assertThat(report("--from=" + figures, "--against=" + figures, "--out=" + dir.resolve("r.md"))
@@ -113,7 +113,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void saysWhyARowIsMissing() throws Exception {
+    void explainsMissingRows() throws Exception {
         assertThat(fromRecorded())
                 .contains("not measured: it failed: connection \\| lost")
                 .contains("not measured: JMH is not part of this profile")
@@ -121,7 +121,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void itsTablesHaveAsManyCellsInEveryLine() throws Exception {
+    void tableRowsHaveEqualCellCounts() throws Exception {
         int cells = 0;
         for (String line : fromRecorded().lines().toList()) {
             int bars = line.startsWith("|") ? line.replace("\\|", "").split("\\|", -1).length : 0;
@@ -133,7 +133,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void drawsItsChartsAndKeepsThemInThePage() throws Exception {
+    void drawsChartsAndEmbedsThemInTheHtml() throws Exception {
         String report = fromRecorded();
 
         for (String chart : List.of("latency-percentiles", "latency-over-time", "throughput-clients")) {
@@ -148,7 +148,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void measuresAMemberThatRuns() throws Exception {
+    void measuresARunningMember() throws Exception {
         Path data = dir.resolve("data");
         try (MetaStoreServer server =
                 MetaStoreServer.builder().name("report").dataDir(data).build().start()) {
@@ -170,14 +170,14 @@ class ReportCommandTest {
                 .contains("not measured: not chosen for this run", "not measured: the server was running before");
         assertThat(dir.resolve("work")).isEmptyDirectory();
 
-        // What was recorded writes the same report again.
+        // The recording must reproduce the report.
         report("--from=" + dir.resolve("performance-report/figures.json.gz"), "--out=" + dir.resolve("again.md"));
         assertThat(dir.resolve("again.md")).hasSameTextualContentAs(dir.resolve("m.md"), StandardCharsets.UTF_8);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{}"})
-    void refusesFiguresThatAreNotPackedAsTheirNameSays(String content) throws Exception {
+    void rejectsAnInvalidGzipFile(String content) throws Exception {
         CommandRun run = report("--from=" + Files.writeString(dir.resolve("figures.json.gz"), content));
 
         assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);
@@ -200,7 +200,7 @@ class ReportCommandTest {
                 "--no-etcd --etcd=pom.xml",
                 "--endpoint=127.0.0.1:1 --etcd=pom.xml"
             })
-    void refusesWhatMakesNoSense(String arguments) {
+    void rejectsInvalidArguments(String arguments) {
         CommandRun run = report(arguments.split(" "));
 
         assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);

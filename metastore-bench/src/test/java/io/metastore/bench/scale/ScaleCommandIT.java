@@ -28,7 +28,7 @@ class ScaleCommandIT {
     }
 
     @Test
-    void printsALineForEachSizeAndLeavesNothing() throws Exception {
+    void printsALineForEachSizeAndCleansUp() throws Exception {
         CommandRun run = scale(
                 "--metastore=" + FakeEtcd.program(dir),
                 "--curves=connections",
@@ -60,7 +60,7 @@ class ScaleCommandIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"--curves=none", "--window-seconds=0", "--metastore=none", "--most=many"})
-    void refusesWhatMakesNoSense(String arguments) {
+    void rejectsInvalidArguments(String arguments) {
         CommandRun run = scale(arguments);
 
         assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** The workloads through jetcd, on a member in this JVM; what a server does wrong must be told as through our own client. */
+/** Runs the workloads through jetcd, and checks that it reports server faults as our own client does. */
 @Timeout(60)
 class JetcdWorkloadIT {
     private static MetaStoreServer member;
@@ -40,7 +40,7 @@ class JetcdWorkloadIT {
         return CommandRun.of(arguments);
     }
 
-    /** On keys of its own. */
+    /** Runs the workload with a unique key prefix. */
     private static CommandRun workload(String command) {
         return workload(member.clientEndpoints().get(0), command + " --key-prefix=/run-" + runs++);
     }
@@ -58,7 +58,7 @@ class JetcdWorkloadIT {
                 "W6 --ops=30",
                 "single --operation=range --seconds=0.2"
             })
-    void goesWell(String command) {
+    void workloadSucceeds(String command) {
         CommandRun run = workload(command + " --strict");
 
         assertThat(run.out()).contains("jetcd client", "errors: 0 {}").doesNotContain("FAILED");
@@ -77,7 +77,7 @@ class JetcdWorkloadIT {
     }
 
     @Test
-    void transactionsTellOfKeysThatExisted() throws Exception {
+    void transactionsReportExistingKeys() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             assertThat(workload(etcd.endpoint(), "W5 --workers=2 --ops=5").out())
                     .contains("keys_that_existed: 0");
@@ -87,7 +87,7 @@ class JetcdWorkloadIT {
     }
 
     @Test
-    void errorsAboveTheGateFail() throws Exception {
+    void failsAboveTheAllowedErrorRate() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.FAILED_PUTS)) {
             CommandRun run = workload(etcd.endpoint(), "W2 --workers=2 --ops=5");
 
@@ -110,7 +110,7 @@ class JetcdWorkloadIT {
     }
 
     @Test
-    void nobodyListeningIsSaid() throws Exception {
+    void reportsARefusedConnection() throws Exception {
         CommandRun run = workload(CommandRun.deadEndpoint(), "W1");
 
         assertThat(run.exitCode()).isEqualTo(1);
@@ -119,7 +119,7 @@ class JetcdWorkloadIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"single --operation=lease", "W1 --workers=20000"})
-    void refusesWhatJetcdCannot(String command) {
+    void rejectsOptionsThatJetcdDoesNotSupport(String command) {
         CommandRun run = workload(command);
 
         assertThat(run.exitCode()).isEqualTo(CommandLine.ExitCode.USAGE);

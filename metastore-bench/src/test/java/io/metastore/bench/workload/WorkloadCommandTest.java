@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Every workload for a moment against a grpc-java server; what the server did wrong must be told. */
+/** Runs every workload briefly against a fake server, and checks that injected faults are reported. */
 @Timeout(60)
 class WorkloadCommandTest {
     @TempDir
@@ -79,7 +79,7 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void cappedMixtureUsesItsKeysAgain() throws Exception {
+    void cappedModeReusesKeys() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             CommandRun run = workload(etcd, "W3 --workers=10 --ops=1100 --mode=capped");
 
@@ -106,7 +106,7 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void transactionsTellOfKeysThatExisted() throws Exception {
+    void transactionsReportExistingKeys() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             assertThat(workload(etcd, "W5 --workers=2 --ops=5").out()).contains("keys_that_existed: 0");
             assertThat(workload(etcd, "W5 --workers=2 --ops=6").out()).contains("keys_that_existed: 10");
@@ -123,7 +123,7 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void writesItsNumbersToAFile() throws Exception {
+    void writesResultsAsJson() throws Exception {
         Path json = dir.resolve("w5.json");
         try (FakeEtcd etcd = new FakeEtcd()) {
             workload(etcd, "W5 --workers=2 --ops=5 --json=" + json + " --disk=" + dir);
@@ -134,7 +134,7 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void errorsAboveTheGateFail() throws Exception {
+    void failsAboveTheAllowedErrorRate() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd(FakeEtcd.Fault.FAILED_PUTS)) {
             CommandRun run = workload(etcd, "W2 --workers=2 --ops=5");
 
@@ -157,7 +157,7 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void nobodyListeningIsSaidAtOnce() throws Exception {
+    void reportsARefusedConnection() throws Exception {
         CommandRun run = workload(CommandRun.deadEndpoint(), "W1");
 
         assertThat(run.exitCode()).isEqualTo(1);
@@ -181,7 +181,7 @@ class WorkloadCommandTest {
                 "W6 --rate=5",
                 "W7"
             })
-    void refusesWhatMakesNoSense(String command) throws Exception {
+    void rejectsInvalidArguments(String command) throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             CommandRun run = workload(etcd, command);
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PostConnection extends ChannelInboundHandlerAdapter {
     private static final int OK = 200;
-    private static final int MOST_ERROR_CHARACTERS = 200;
+    private static final int MAX_ERROR_CHARACTERS = 200;
 
     /** Receives the outcome of a request. */
     public interface Reply {
@@ -45,7 +45,7 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
                 .formatted(path, endpoint);
     }
 
-    /** Completes once it is connected; any thread. */
+    /** Completes once the connection is established. Safe to call from any thread. */
     public CompletableFuture<PostConnection> ready() {
         return ready;
     }
@@ -98,7 +98,7 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
             }
             if (message instanceof HttpContent content) {
                 bodyBytes += content.content().readableBytes();
-                if (status != OK && error.length() < MOST_ERROR_CHARACTERS) {
+                if (status != OK && error.length() < MAX_ERROR_CHARACTERS) {
                     error.append(content.content().toString(StandardCharsets.UTF_8));
                 }
             }

@@ -9,7 +9,7 @@ public record Endpoint(String host, int port) {
         }
     }
 
-    /** {@code host:port}, with or without {@code http://}. */
+    /** Parses {@code host:port}, with or without {@code http://}. */
     public static Endpoint parse(String text) {
         if (text.startsWith("https://")) {
             throw new IllegalArgumentException("TLS is not supported: " + text);

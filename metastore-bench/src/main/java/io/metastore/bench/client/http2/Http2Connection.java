@@ -50,7 +50,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
         this.windowBytes = windowBytes;
     }
 
-    /** Completes once the server's settings are known; any thread. */
+    /** Completes once the server's settings have arrived. Safe to call from any thread. */
     CompletableFuture<Http2Connection> ready() {
         return ready;
     }

@@ -40,8 +40,8 @@ final class PeerSettings {
         }
     }
 
-    private static int within(int value, int least, int most) {
-        if (value < least || value > most) {
+    private static int within(int value, int min, int max) {
+        if (value < min || value > max) {
             throw new Http2Exception("SETTINGS value " + Integer.toUnsignedString(value) + " is out of range");
         }
         return value;

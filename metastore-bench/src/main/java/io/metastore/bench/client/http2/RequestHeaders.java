@@ -24,7 +24,7 @@ final class RequestHeaders {
     private final String authority;
     private final Access access;
     private final boolean indexed;
-    private boolean tableGivenUp;
+    private boolean tableDisabled;
     private final List<String> inserted = new ArrayList<>();
 
     RequestHeaders(String authority, Access access, int headerTableBytes) {
@@ -37,9 +37,9 @@ final class RequestHeaders {
     void write(ByteSink out, int streamId, String path) {
         int at = out.size();
         out.skip(Frames.HEADER_BYTES);
-        if (!indexed && !tableGivenUp) {
+        if (!indexed && !tableDisabled) {
             out.put(TABLE_OF_ZERO_BYTES);
-            tableGivenUp = true;
+            tableDisabled = true;
         }
         out.put(METHOD_POST);
         out.put(access.tls() == null ? SCHEME_HTTP : SCHEME_HTTPS);

@@ -17,35 +17,35 @@ final class ResponseHeaders {
     /** The relevant fields of a block. A missing status is -1. */
     record Block(int httpStatus, int grpcStatus, String message) {}
 
-    private static final class Seen {
+    private static final class CachedBlock {
         final byte[] bytes;
-        final Block meaning;
+        final Block decodedBlock;
 
-        Seen(byte[] bytes, Block meaning) {
+        CachedBlock(byte[] bytes, Block decodedBlock) {
             this.bytes = bytes;
-            this.meaning = meaning;
+            this.decodedBlock = decodedBlock;
         }
     }
 
-    private static final int REMEMBERED = 4;
-    private static final int MAX_REMEMBERED_BYTES = 256;
+    private static final int CACHED_BLOCKS = 4;
+    private static final int MAX_CACHED_BYTES = 256;
 
     private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder(false, 256 * 1024);
-    private final List<Seen> seen = new ArrayList<>(REMEMBERED);
+    private final List<CachedBlock> seen = new ArrayList<>(CACHED_BLOCKS);
 
     Block decode(byte[] bytes, int offset, int length) {
         for (int i = 0; i < seen.size(); i++) {
-            Seen before = seen.get(i);
+            CachedBlock before = seen.get(i);
             if (Arrays.equals(before.bytes, 0, before.bytes.length, bytes, offset, offset + length)) {
-                return before.meaning;
+                return before.decodedBlock;
             }
         }
         boolean tableChanges = changesTable(bytes, offset, length);
         Block block = decodeFully(bytes, offset, length);
         if (tableChanges) {
             seen.clear();
-        } else if (length <= MAX_REMEMBERED_BYTES && seen.size() < REMEMBERED) {
-            seen.add(new Seen(Arrays.copyOfRange(bytes, offset, offset + length), block));
+        } else if (length <= MAX_CACHED_BYTES && seen.size() < CACHED_BLOCKS) {
+            seen.add(new CachedBlock(Arrays.copyOfRange(bytes, offset, offset + length), block));
         }
         return block;
     }

@@ -70,11 +70,11 @@ final class SendQueue {
 
     private boolean write(Waiting next) {
         while (next.sent < next.data.length) {
-            long room = Math.min(Math.min(window, next.stream.sendWindow), peer.maxFrameBytes());
-            if (room <= 0) {
+            long sendableBytes = Math.min(Math.min(window, next.stream.sendWindow), peer.maxFrameBytes());
+            if (sendableBytes <= 0) {
                 return false;
             }
-            int step = (int) Math.min(room, next.data.length - next.sent);
+            int step = (int) Math.min(sendableBytes, next.data.length - next.sent);
             boolean last = next.sent + step == next.data.length;
             Frames.header(out, step, Frames.DATA, last && next.endsStream ? Frames.END_STREAM : 0, next.streamId);
             out.put(next.data, next.sent, step);

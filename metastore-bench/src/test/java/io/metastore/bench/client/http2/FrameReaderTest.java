@@ -28,7 +28,7 @@ class FrameReaderTest {
     }
 
     @Test
-    void cutsFramesWhereverReadsEnd() {
+    void reassemblesFramesSplitAcrossReads() {
         byte[] all = someFrames();
         reader.read(Unpooled.wrappedBuffer(all));
         List<String> expected = List.copyOf(frames);
@@ -61,7 +61,7 @@ class FrameReaderTest {
     }
 
     @Test
-    void takesTheLargestFrameAllowedAndNoLarger() {
+    void enforcesTheMaximumFrameSize() {
         ByteSink out = new ByteSink(8);
         Frames.header(out, 16_384, 77, 0, 1);
         out.put(new byte[16_384]);

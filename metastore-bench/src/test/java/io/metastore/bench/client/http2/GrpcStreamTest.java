@@ -50,7 +50,7 @@ class GrpcStreamTest {
     }
 
     @Test
-    void findsMessagesWhereverFramesEnd() {
+    void reassemblesMessagesSplitAcrossFrames() {
         byte[][] messages = {{1, 2, 3}, {}, {4}, {5, 6, 7, 8, 9, 10}};
         byte[] all = prefixed(messages);
         for (int first = 0; first <= all.length; first++) {
@@ -70,7 +70,7 @@ class GrpcStreamTest {
     }
 
     @Test
-    void noticesAnUnfinishedMessage() {
+    void detectsATruncatedMessage() {
         byte[] all = prefixed(new byte[] {1, 2, 3});
         for (int cut = 1; cut < all.length; cut++) {
             for (boolean keeps : new boolean[] {true, false}) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The connection against a server of hand-made frames. */
+/** Tests the connection against scripted server frames. */
 @Timeout(20)
 class Http2ConnectionTest {
     private static final String PATH = "/etcdserverpb.KV/Put";
@@ -136,7 +136,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void theNextCallTakesTheNextStream() throws Exception {
+    void eachCallGetsTheNextStreamId() throws Exception {
         begin(1);
         send(Frames.HEADERS, Frames.END_HEADERS | Frames.END_STREAM, 1, trailers(5));
         begin(1);
@@ -162,7 +162,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void aLargerInitialWindowOpensStreamsThatWait() {
+    void largerInitialWindowUnblocksStreams() {
         sendSettings(Frames.SETTINGS_INITIAL_WINDOW_SIZE, 10);
         sent();
         begin(45);
@@ -188,7 +188,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void opensTheWindowsOnceHalfIsUsed() {
+    void sendsWindowUpdatesOnceHalfIsUsed() {
         begin(1);
         sent();
         byte[] data = new byte[16_384];
@@ -210,7 +210,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void readsHeadersThatGoOnInContinuations() throws Exception {
+    void readsContinuationFrames() throws Exception {
         begin(1);
         byte[] block = trailers(7);
         send(Frames.HEADERS, Frames.END_STREAM, 1, Arrays.copyOf(block, 3));
@@ -240,7 +240,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void tellsOfAResetStream() {
+    void reportsAStreamReset() {
         begin(1);
         send(Frames.RST_STREAM, 0, 1, uint32(7));
 
@@ -248,7 +248,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void aGoawayEndsOnlyTheCallsThatTheServerLeftOut() throws Exception {
+    void goawayFailsOnlyUnprocessedCalls() throws Exception {
         begin(1);
         Call second = new Call();
         connection.unary(PATH, second, out -> out.put(1));
@@ -266,7 +266,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void aLostConnectionEndsItsCalls() {
+    void lostConnectionFailsItsCalls() {
         begin(1);
         channel.close();
 
@@ -275,7 +275,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void anAnswerWithoutAStatusIsAnError() throws Exception {
+    void responseWithoutStatusIsAnError() throws Exception {
         begin(1);
         send(Frames.HEADERS, Frames.END_HEADERS | Frames.END_STREAM, 1, block(new DefaultHttp2Headers().status("502")));
 
@@ -292,7 +292,7 @@ class Http2ConnectionTest {
     }
 
     @Test
-    void aBrokenProtocolEndsTheConnection() {
+    void protocolViolationClosesTheConnection() {
         begin(1);
         send(Frames.PUSH_PROMISE, 0, 1, new byte[4]);
 

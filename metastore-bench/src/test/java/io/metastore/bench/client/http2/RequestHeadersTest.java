@@ -36,7 +36,7 @@ class RequestHeadersTest {
     }
 
     @Test
-    void laterCallsRefersToWhatTheFirstInserted() throws Exception {
+    void laterCallsUseTheDynamicTable() throws Exception {
         RequestHeaders headers = new RequestHeaders("127.0.0.1:2379", Access.PLAIN, 4096);
         for (int round = 0; round < 5; round++) {
             for (int method = 0; method < 6; method++) {
@@ -51,7 +51,7 @@ class RequestHeadersTest {
     }
 
     @Test
-    void aTokenIsSentOnceAndReferredToThen() throws Exception {
+    void tokenIsIndexedAfterTheFirstCall() throws Exception {
         RequestHeaders headers = new RequestHeaders("127.0.0.1:2379", Access.PLAIN.withToken("abc.7"), 4096);
         int first = 0;
         for (int call = 0; call < 3; call++) {

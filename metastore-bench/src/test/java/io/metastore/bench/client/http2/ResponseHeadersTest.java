@@ -46,9 +46,9 @@ class ResponseHeadersTest {
                 .isEqualTo(new ResponseHeaders.Block(-1, 11, "etcdserver: mvcc: 100% \u00e4"));
     }
 
-    /** Indexes shift with each insertion: what was remembered before must not be trusted after. */
+    /** Each insertion shifts the HPACK indexes, which must invalidate the cached blocks. */
     @Test
-    void staysRightWhileTheTableChanges() throws Exception {
+    void tableChangeInvalidatesCachedBlocks() throws Exception {
         Random random = new Random(1);
         for (int i = 0; i < 5_000; i++) {
             int status = random.nextInt(17);
@@ -60,7 +60,7 @@ class ResponseHeadersTest {
     }
 
     @Test
-    void knowsBlocksThatLeaveTheTableAlone() throws Exception {
+    void detectsWhetherABlockChangesTheTable() throws Exception {
         byte[] inserting = encode(trailers(0, ""));
         byte[] indexed = encode(trailers(0, ""));
         assertThat(ResponseHeaders.changesTable(inserting, 0, inserting.length)).isTrue();
@@ -81,7 +81,7 @@ class ResponseHeadersTest {
     }
 
     @Test
-    void refusesWhatIsNoHeaderBlock() {
+    void rejectsAMalformedHeaderBlock() {
         assertThatThrownBy(() -> decode(new byte[] {(byte) 0xff, (byte) 0xff})).isInstanceOf(Http2Exception.class);
     }
 }

@@ -1,5 +1,8 @@
 package io.metastore.bench.cluster;
 
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import io.metastore.bench.measure.ProcessUsage;
 import io.metastore.bench.measure.DiskProbe;
 import io.metastore.bench.measure.Latency;
 import java.io.IOException;
@@ -18,29 +21,34 @@ import java.util.Map;
 public final class Environment {
     private Environment() {}
 
-    /** Starts each program once to inspect its process. */
-    public static Map<String, Object> describe(ServerLauncher launcher) throws IOException {
+    public static Map<String, Object> describeMachine(Path dir) throws IOException {
         Map<String, Object> facts = new LinkedHashMap<>();
         facts.put("date", LocalDate.now(ZoneOffset.UTC).toString());
         facts.put(
                 "machine",
                 String.format(
                         Locale.ROOT,
-                        "%d CPUs (%s), %s memory, %s %s",
+                        "%d CPUs (%s), %d kB memory, %s %s",
                         Runtime.getRuntime().availableProcessors(),
-                        firstValue("/proc/cpuinfo", "model name"),
-                        firstValue("/proc/meminfo", "MemTotal"),
+                        Files.isReadable(Path.of("/proc/cpuinfo")) ? firstValue("/proc/cpuinfo", "model name") : System.getProperty("os.arch"),
+                        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize() / 1024,
                         System.getProperty("os.name"),
                         System.getProperty("os.version")));
-        Latency disk = DiskProbe.run(launcher.dir(), 2_000);
+        Latency disk = DiskProbe.run(dir, 2_000);
         facts.put(
                 "disk",
                 String.format(
                         Locale.ROOT,
                         "%s, 4 KiB write + fdatasync p50 %.0f us, p99 %.0f us",
-                        Files.getFileStore(launcher.dir()).type(),
+                        fileSystemType(dir),
                         disk.p50Micros(),
                         disk.p99Micros()));
+        return facts;
+    }
+
+    /** Starts each program once to inspect its process. */
+    public static Map<String, Object> describe(ServerLauncher launcher) throws IOException {
+        Map<String, Object> facts = describeMachine(launcher.dir());
         for (ServerProgram program : launcher.programs()) {
             facts.put(program.name(), program.version());
             ServerProcess server = launcher.startFresh(program);
@@ -51,8 +59,19 @@ public final class Environment {
         return facts;
     }
 
+    private static String fileSystemType(Path dir) {
+        try {
+            return Files.getFileStore(dir).type();
+        } catch (IOException noMountTable) {
+            return "unknown file system";
+        }
+    }
+
     /** Returns the JDK version and options of a JVM server, with local directories removed from paths. */
     private static String runtime(long pid) throws IOException {
+if (!ProcessUsage.HAS_PROC) {
+return "unknown runtime";
+}
         Path executable = Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "exe"));
         Path release = executable.resolveSibling("../release").normalize();
         if (!executable.endsWith("java") || !Files.exists(release)) {

@@ -156,7 +156,7 @@ final class Comparison implements AutoCloseable {
     }
 
     private boolean isQuiet(double foreignShare) {
-        return foreignShare * 100 <= options.maxForeignPercent;
+        return Double.isNaN(foreignShare) || foreignShare * 100 <= options.maxForeignPercent;
     }
 
     /** Runs an action on each side and returns the results in the order of the sides. */

@@ -118,12 +118,12 @@ final class FootprintRows implements RowGroup {
                                 loads.driver().runOnce("list", TIMEOUT, list).errors() == 0)
                         .count();
             });
-            long peak = 0;
+            double peak = 0;
             do {
                 Pause.millis(10);
-                peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousBytes());
+                peak = Math.max(peak, ProcessUsage.memory(server.pid()).anonymousMebibytes());
             } while (!served.isDone());
-            return new Lists(peak / MIB, join(served));
+            return new Lists(peak, join(served));
         }
 
         void disk() {
@@ -159,7 +159,7 @@ final class FootprintRows implements RowGroup {
         }
 
         private static double resident(ServerProcess server) {
-            return ProcessUsage.memory(server.pid()).residentBytes() / MIB;
+            return ProcessUsage.memory(server.pid()).residentMebibytes();
         }
 
         private static <T> T join(CompletableFuture<T> result) {

@@ -31,7 +31,7 @@ record MeasureRow(
                 text(etcd),
                 text(ours),
                 goal == null ? "" : goal.toString(),
-                goal == null ? "" : met() ? "yes" : "no");
+                goal == null || Double.isNaN(ours.median()) ? "" : met() ? "yes" : "no");
     }
 
     Map<String, Object> toMap() {

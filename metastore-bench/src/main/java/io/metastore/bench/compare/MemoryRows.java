@@ -34,12 +34,12 @@ final class MemoryRows implements RowGroup {
             ServerProcess server = launcher.startFresh(program);
             Loads loads = launcher.loads(server, new KeySpace("bench/key/", KEYS), VALUE_BYTES);
             LoadResult fill = loads.fill(100, 16, Duration.ofMinutes(30)).orThrow();
-            filled.add(fill.serverMemory().residentBytes() / 1048576.0);
+            filled.add(fill.serverMemory().residentMebibytes());
             Window plan = new Window(50, Duration.ZERO, Duration.ofSeconds(10));
             loads.put(plan).orThrow();
             LoadResult get = loads.get(plan).orThrow();
-            loaded.add(get.serverMemory().residentBytes() / 1048576.0);
-            peak.add(get.serverMemory().peakBytes() / 1048576.0);
+            loaded.add(get.serverMemory().residentMebibytes());
+            peak.add(get.serverMemory().peakMebibytes());
             launcher.stop(server);
         }
         report.add(row("resident after the fill, MiB", filled, null));

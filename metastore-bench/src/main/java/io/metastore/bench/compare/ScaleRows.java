@@ -89,7 +89,7 @@ final class ScaleRows implements RowGroup {
                     .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
                     .orThrow();
             firstGet.add((System.nanoTime() - again.startNanos()) / 1e9);
-            resident.add(get.serverMemory().residentBytes() / 1048576.0);
+            resident.add(get.serverMemory().residentMebibytes());
             launcher.stop(again);
         }
         found.put(RESTART_READY, Spread.of(ready));
@@ -113,7 +113,7 @@ final class ScaleRows implements RowGroup {
         Spread puts = repeated(() -> loads.put(plan));
         loads.get(warm).orThrow();
         Spread gets = repeated(() -> loads.get(plan));
-        double resident = loads.get(plan).orThrow().serverMemory().residentBytes() / 1048576.0;
+        double resident = loads.get(plan).orThrow().serverMemory().residentMebibytes();
         return new Rates(puts, gets, resident);
     }
 

@@ -50,6 +50,6 @@ final class StreamRows implements RowGroup {
     }
 
     private static double bytes(LoadResult result, String key) {
-        return result.more().get(key) instanceof Number number ? number.doubleValue() : 0;
+        return result.more().get(key) instanceof Number number ? number.doubleValue() : Double.NaN;
     }
 }

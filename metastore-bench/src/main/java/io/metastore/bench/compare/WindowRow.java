@@ -1,5 +1,6 @@
 package io.metastore.bench.compare;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.measure.Spread;
 import io.metastore.bench.runner.Alternation;
@@ -8,7 +9,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -108,23 +108,23 @@ record WindowRow(
                 (throughputGoal == null ? "" : throughputGoal.toString()) + (p99Goal == null ? "" : ", p99 " + p99Goal);
         return List.of(
                 disturbed ? id + " ~" : id,
-                number("%.0f", first(LoadResult::perSecond)),
-                number("%.0f", second(LoadResult::perSecond)),
+                Numbers.format("%.0f", first(LoadResult::perSecond)),
+                Numbers.format("%.0f", second(LoadResult::perSecond)),
                 ratio().toString(),
-                number("%.0f", first(r -> r.latency().p99Micros())),
-                number("%.0f", second(r -> r.latency().p99Micros())),
+                Numbers.format("%.0f", first(r -> r.latency().p99Micros())),
+                Numbers.format("%.0f", second(r -> r.latency().p99Micros())),
                 p99Ratio().toString(),
-                number("%.1f", first(LoadResult::serverMicrosPerOperation)),
-                number("%.1f", second(LoadResult::serverMicrosPerOperation)),
-                number(
+                Numbers.format("%.1f", first(LoadResult::serverMicrosPerOperation)),
+                Numbers.format("%.1f", second(LoadResult::serverMicrosPerOperation)),
+                Numbers.format(
                         "%.2f",
                         median(a -> (a.first().clientMicrosPerOperation()
                                         + a.second().clientMicrosPerOperation())
                                 / 2)),
                 cpuRatio().toString(),
-                number("%.0f", first(WindowRow::residentMebibytes)),
-                number("%.0f", second(WindowRow::residentMebibytes)),
-                number("%.0f", 100 * median(Alternation::foreignShare)),
+                Numbers.format("%.0f", first(WindowRow::residentMebibytes)),
+                Numbers.format("%.0f", second(WindowRow::residentMebibytes)),
+                Numbers.format("%.0f", 100 * median(Alternation::foreignShare)),
                 Long.toString(errors()),
                 goal,
                 goal.isEmpty() ? "" : met() ? "yes" : "no",
@@ -150,7 +150,7 @@ record WindowRow(
     }
 
     private static String plain(Object value) {
-        return value instanceof Double number ? number("%.1f", number) : value.toString();
+        return value instanceof Double number ? Numbers.format("%.1f", number) : value.toString();
     }
 
     Map<String, Object> toMap() {
@@ -190,11 +190,6 @@ record WindowRow(
     }
 
     private static double residentMebibytes(LoadResult result) {
-        return result.serverMemory().residentBytes() / 1048576.0;
-    }
-
-    @SuppressWarnings("AnnotateFormatMethod")
-    private static String number(String format, double value) {
-        return String.format(Locale.ROOT, format, value);
+        return result.serverMemory().residentMebibytes();
     }
 }

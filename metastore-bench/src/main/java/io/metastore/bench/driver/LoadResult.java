@@ -1,5 +1,6 @@
 package io.metastore.bench.driver;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
 import io.metastore.bench.measure.ProcessUsage;
@@ -64,7 +65,7 @@ public record LoadResult(
     }
 
     public double serverMicrosPerOperation() {
-        return microsPer(cpu.serverNanos(), operations);
+        return cpu.serverNanos() < 0 ? Double.NaN : microsPer(cpu.serverNanos(), operations);
     }
 
     public double clientMicrosPerOperation() {
@@ -106,10 +107,12 @@ public record LoadResult(
         map.put("server_cpu_us_per_op_by_thread", threadMicrosPerOperation());
         map.put("client_cpu_us_per_op", clientMicrosPerOperation());
         map.put("foreign_cpu_share", cpu.foreignShare());
-        map.put("server_rss_bytes", serverMemory.residentBytes());
+        if (serverMemory.isKnown()) {
+map.put("server_rss_bytes", serverMemory.residentBytes());
         map.put("server_rss_anonymous_bytes", serverMemory.anonymousBytes());
         map.put("server_rss_peak_bytes", serverMemory.peakBytes());
-        map.putAll(more);
+        }
+map.putAll(more);
         return map;
     }
 
@@ -133,10 +136,10 @@ public record LoadResult(
                 latency.maxMicros());
         line(
                 text,
-                "  CPU us/operation: server %.1f  client %.2f;  foreign CPU %.1f %%",
-                serverMicrosPerOperation(),
+                "  CPU us/operation: server %s  client %.2f;  foreign CPU %s",
+Numbers.format("%.1f", serverMicrosPerOperation()),
                 clientMicrosPerOperation(),
-                cpu.foreignShare() * 100);
+                Numbers.format("%.1f %%", cpu.foreignShare() * 100));
         threadMicrosPerOperation().forEach((thread, micros) -> {
             if (micros >= MIN_SHOWN_MICROS) {
                 line(text, "    %-15s %.2f", thread, micros);
@@ -144,18 +147,14 @@ public record LoadResult(
         });
         line(
                 text,
-                "  server memory MiB: resident %.0f  anonymous %.0f  peak %.0f",
-                mebibytes(serverMemory.residentBytes()),
-                mebibytes(serverMemory.anonymousBytes()),
-                mebibytes(serverMemory.peakBytes()));
+                "  server memory MiB: resident %s  anonymous %s  peak %s",
+                Numbers.format("%.0f", serverMemory.residentMebibytes()),
+                Numbers.format("%.0f", serverMemory.anonymousMebibytes()),
+                Numbers.format("%.0f", serverMemory.peakMebibytes()));
         more.forEach((key, value) -> line(text, "  %s: %s", key, value));
         line(text, "  errors: %d", errors);
         errorTexts.forEach((message, count) -> line(text, "    %d x %s", count, message));
         return text.toString();
-    }
-
-    private static double mebibytes(long bytes) {
-        return bytes / 1048576.0;
     }
 
     private static void line(StringBuilder text, String format, Object... args) {

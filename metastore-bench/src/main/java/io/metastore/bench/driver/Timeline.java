@@ -49,7 +49,7 @@ final class Timeline {
             interval.put("per_second", Numbers.rounded(latency.count() * 1e9 / use.nanos()));
             interval.put("p50_us", Numbers.rounded(latency.p50Micros()));
             interval.put("p99_us", Numbers.rounded(latency.p99Micros()));
-            interval.put("server_cores", Numbers.rounded((double) use.serverNanos() / use.nanos()));
+            interval.put("server_cores", Numbers.rounded(use.serverSeconds() * 1e9 / use.nanos()));
             intervals.add(interval);
             last = now;
         }

@@ -172,8 +172,10 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
             Map<String, Object> details = new LinkedHashMap<>();
             details.put("streams", result.operations());
             details.put("messages", phase.recorder().messages());
-            details.put("rss_before_bytes", before);
+            if (result.serverMemory().isKnown()) {
+details.put("rss_before_bytes", before);
             details.put("rss_most_bytes", resident.getMax());
+}
             return result.withOperations(result.operations() * keys.count()).with(details);
         }
     }

@@ -1,5 +1,8 @@
 package io.metastore.bench.measure;
 
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -9,12 +12,39 @@ import java.util.Map;
 
 /** Reads the CPU time and resident memory of a process. */
 public final class ProcessUsage {
+    /** Stands for a CPU time that this system does not expose. */
+    public static final long UNKNOWN_NANOS = -1;
+
+    /** False on systems such as macOS, where memory, threads, disks and other processes are not measured. */
+    public static final boolean HAS_PROC = Files.isReadable(Path.of("/proc/self/stat"));
+
     /** Linux reports CPU time in hundredths of a second, regardless of its timer frequency. */
     private static final long NANOS_PER_TICK = 10_000_000;
 
     /** The current RSS, its anonymous part, and the peak RSS. */
     public record Memory(long residentBytes, long anonymousBytes, long peakBytes) {
         public static final Memory UNKNOWN = new Memory(0, 0, 0);
+
+        public boolean isKnown() {
+            return residentBytes > 0;
+        }
+
+        /** Like the other sizes in MiB, this is NaN if memory was not measured. */
+        public double residentMebibytes() {
+            return mebibytes(residentBytes);
+        }
+
+        public double anonymousMebibytes() {
+            return mebibytes(anonymousBytes);
+        }
+
+        public double peakMebibytes() {
+            return mebibytes(peakBytes);
+        }
+
+        private double mebibytes(long bytes) {
+            return isKnown() ? bytes / 1048576.0 : Double.NaN;
+        }
 
         public Memory plus(Memory other) {
             return new Memory(
@@ -26,13 +56,22 @@ public final class ProcessUsage {
 
     private ProcessUsage() {}
 
-    /** Returns the user and system time of the process. */
+    /** Returns the user and system time of the process, or {@link #UNKNOWN_NANOS}. */
     public static long cpuNanos(long pid) {
-        return parseCpuNanos(read(Path.of("/proc", Long.toString(pid), "stat")));
+        if (HAS_PROC) {
+            return parseCpuNanos(read(Path.of("/proc", Long.toString(pid), "stat")));
+        }
+        if (pid == ProcessHandle.current().pid()) {
+            return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime();
+        }
+        return ProcessHandle.of(pid).flatMap(process -> process.info().totalCpuDuration()).map(Duration::toNanos).orElse(UNKNOWN_NANOS);
     }
 
     /** Returns the CPU time of the live threads, grouped by name without a numeric suffix. */
     public static Map<String, Long> threadNanos(long pid) {
+if (!HAS_PROC) {
+return Map.of();
+}
         Map<String, Long> threads = new HashMap<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
             for (Path task : tasks) {
@@ -55,7 +94,7 @@ public final class ProcessUsage {
     }
 
     public static Memory memory(long pid) {
-        return parseMemory(read(Path.of("/proc", Long.toString(pid), "status")));
+        return HAS_PROC ? parseMemory(read(Path.of("/proc", Long.toString(pid), "status"))) : Memory.UNKNOWN;
     }
 
     static long parseCpuNanos(String stat) {

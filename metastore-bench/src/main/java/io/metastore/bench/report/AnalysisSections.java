@@ -45,7 +45,7 @@ final class AnalysisSections {
                 + nested(latency)
                 + "\n3. **Resident memory**, MetaStore / etcd, after the sustained load\n"
                 + nested(List.of(memory.map((Spread ratio) -> Numbers.text(ratio))
-                        .orElse("nothing to compare with: no etcd was measured")));
+                        .orElse("not measured on both servers")));
     }
 
     private static List<String> named(List<Comparisons.Comparison> all, boolean above) {
@@ -56,7 +56,7 @@ final class AnalysisSections {
                 .sorted(above ? byRatio.reversed() : byRatio)
                 .toList();
         if (chosen.isEmpty()) {
-            return List.of(all.isEmpty() ? "nothing to compare with: no etcd was measured" : "in no row of this run");
+            return List.of(all.isEmpty() ? "not measured on both servers" : "in no row of this run");
         }
         List<String> lines = new ArrayList<>();
         lines.add(String.format(
@@ -224,7 +224,7 @@ final class AnalysisSections {
         return recording
                 .resource(server, when, name)
                 .map(value -> Numbers.text(value * factor))
-                .orElse("not measured: its process is not known");
+                .orElse("not measured: no process statistics");
     }
 
     private static String growth(Recording recording, String server) {
@@ -233,7 +233,7 @@ final class AnalysisSections {
         return before.isPresent() && after.isPresent()
                 ? "%s MiB more after all rows than after the warm-up"
                         .formatted(Numbers.text((after.get() - before.get()) / 1048576))
-                : "not measured: its process is not known";
+                : "not measured: no process statistics";
     }
 
     private static String collections(Recording recording, String server) {

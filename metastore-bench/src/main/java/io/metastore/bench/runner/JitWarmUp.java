@@ -20,7 +20,8 @@ public final class JitWarmUp {
         do {
             long clientBefore = clientCompilerNanos();
             CpuSample.Use cpu = load.get().orThrow().cpu();
-            compiling = ProcessUsage.compilerNanos(cpu.serverThreads()) + clientCompilerNanos() - clientBefore
+            // Without per-thread CPU times, the warm-up runs until the limit.
+            compiling = cpu.serverThreads().isEmpty() || ProcessUsage.compilerNanos(cpu.serverThreads()) + clientCompilerNanos() - clientBefore
                     > IDLE_SHARE * cpu.nanos();
         } while (compiling && System.nanoTime() - deadline < 0);
     }

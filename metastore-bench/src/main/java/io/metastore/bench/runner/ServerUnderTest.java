@@ -52,7 +52,7 @@ public record ServerUnderTest(
     /** Returns the resource usage of the process so far. */
     public Map<String, Object> resources() {
         Map<String, Object> now = new LinkedHashMap<>();
-        if (pid != 0) {
+        if (pid != 0 && ProcessUsage.HAS_PROC) {
             ProcessUsage.Memory memory = ProcessUsage.memory(pid);
             now.put("rss_bytes", memory.residentBytes());
             now.put("peak_bytes", memory.peakBytes());

@@ -104,9 +104,9 @@ enum Curve {
                     size,
                     "record erased",
                     size * 1e9 / compacted.cpu().nanos(),
-                    compacted.cpu().serverNanos() / 1e3 / size,
+                    compacted.cpu().serverSeconds() * 1e6 / size,
                     compacted.latency().maxMicros(),
-                    compacted.serverMemory().residentBytes() / 1048576.0));
+                    compacted.serverMemory().residentMebibytes()));
         }
     };
 

@@ -1,5 +1,6 @@
 package io.metastore.bench.scale;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.driver.LoadResult;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,20 +34,20 @@ record Point(
                 result.perSecond(),
                 result.serverMicrosPerOperation(),
                 result.latency().p99Micros(),
-                result.serverMemory().residentBytes() / 1048576.0);
+                result.serverMemory().residentMebibytes());
     }
 
     String toMarkdown() {
         return String.format(
                 Locale.ROOT,
-                "| %s | %,d | %s | %,.0f | %.1f | %.2f | %.0f |",
+                "| %s | %,d | %s | %,.0f | %s | %.2f | %s |",
                 curve,
                 size,
                 operation,
                 perSecond,
-                cpuMicros,
+Numbers.format("%.1f", cpuMicros),
                 p99Micros / 1e3,
-                residentMebibytes);
+Numbers.format("%.0f", residentMebibytes));
     }
 
     Map<String, Object> toMap() {

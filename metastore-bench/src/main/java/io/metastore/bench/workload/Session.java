@@ -1,5 +1,6 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.measure.ProcessUsage;
 import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.driver.ClientKind;
 import io.metastore.bench.driver.LoadTarget;
@@ -55,16 +56,15 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
         cost.put("client_cpu_seconds", Numbers.rounded(phase.cpu().clientNanos() / 1e9));
         cost.put("foreign_cpu_percent", Numbers.rounded(phase.cpu().foreignShare() * 100));
         if (!target.serverPids().isEmpty()) {
-            cost.put("server_cpu_seconds", Numbers.rounded(phase.cpu().serverNanos() / 1e9));
+            cost.put("server_cpu_seconds", Numbers.rounded(phase.cpu().serverSeconds()));
         }
         cost.putAll(server());
         return cost;
     }
 
-    /** Returns the server's memory usage; empty if its process is unknown. */
+    /** Returns the server's memory usage; empty if it is unknown. */
     Map<String, Object> server() {
-        return target.serverPids().isEmpty()
-                ? Map.of()
-                : Map.of("server_rss_bytes", target.memory().residentBytes());
+ProcessUsage.Memory memory = target.memory();
+return memory.isKnown() ? Map.of("server_rss_bytes", memory.residentBytes()) : Map.of();
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.bench.workload;
 
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.driver.Errors;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.Phase;
@@ -60,7 +61,7 @@ public record WorkloadResult(
         text.append(id).append(' ').append(title).append('\n').append(Row.header());
         rows.forEach(row -> text.append(row.toText()));
         details.forEach((name, value) ->
-                text.append("  ").append(name).append(": ").append(value).append('\n'));
+                text.append("  ").append(name).append(": ").append(value.equals(Double.NaN) ? Numbers.NOT_MEASURED : value).append('\n'));
         text.append(String.format(
                 Locale.ROOT, "  errors: %d %s, allowed %s %%\n", errors.total(), errors.byCode(), allowedErrorPercent));
         errors.byText()

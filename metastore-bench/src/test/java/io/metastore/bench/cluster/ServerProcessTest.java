@@ -1,5 +1,6 @@
 package io.metastore.bench.cluster;
 
+import io.metastore.bench.measure.ProcessUsage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,6 +33,9 @@ class ServerProcessTest {
     }
 
     private static void awaitState(long pid, char wanted) throws Exception {
+if (!ProcessUsage.HAS_PROC) {
+return;
+}
         long end = System.nanoTime() + 5_000_000_000L;
         while (state(pid) != wanted && System.nanoTime() < end) {
             Thread.onSpinWait();
@@ -58,7 +62,7 @@ class ServerProcessTest {
             server.close();
         }
 
-        assertThat(ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false))
+        assertThat(server.isAlive())
                 .isFalse();
         assertThat(Files.readString(dir.resolve("a/server.log")))
                 .contains("--data-dir=" + dir.resolve("a/data"))

@@ -1,5 +1,8 @@
 package io.metastore.bench.measure;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
@@ -23,7 +26,7 @@ class ProcessUsageTest {
     @Test
     void samplesTheCurrentProcess() {
         long pid = ProcessHandle.current().pid();
-        assertThat(ProcessUsage.memory(pid).residentBytes()).isPositive();
+        assertThat(ProcessUsage.memory(pid).isKnown()).isEqualTo(Files.exists(Path.of("/proc/self/status")));
         assertThat(ProcessUsage.cpuNanos(pid)).isPositive();
     }
 
@@ -33,6 +36,17 @@ class ProcessUsageTest {
         CpuSample before = new CpuSample(0, 0, 0, 0, Map.of());
         CpuSample after = new CpuSample(1_000, 300, 200, 500 + 100L * cpus, Map.of());
         assertThat(before.until(after)).isEqualTo(new CpuSample.Use(1_000, 300, 200, 0.1, Map.of()));
+    }
+
+    @Test
+    void unknownUsageIsNotReportedAsZero() {
+        long unknown = ProcessUsage.UNKNOWN_NANOS;
+        CpuSample.Use use = new CpuSample(0, unknown, 0, unknown, Map.of()).until(new CpuSample(1_000, unknown, 200, unknown, Map.of()));
+
+        assertThat(use.clientNanos()).isEqualTo(200);
+        assertThat(use.serverSeconds()).isNaN();
+        assertThat(use.foreignShare()).isNaN();
+        assertThat(Numbers.text(ProcessUsage.Memory.UNKNOWN.residentMebibytes())).isEqualTo("not measured");
     }
 
     @Test
@@ -52,6 +66,7 @@ class ProcessUsageTest {
 
     @Test
     void threadCpuDoesNotExceedProcessCpu() {
+assumeTrue(ProcessUsage.HAS_PROC, "needs /proc");
         long pid = ProcessHandle.current().pid();
         Map<String, Long> threads = ProcessUsage.threadNanos(pid);
         // Each thread's time is rounded separately.

@@ -109,7 +109,7 @@ final class HeadSections {
                 - **Disk**: %s
                 - **MetaStore**: %s; %s
                 - **etcd**: %s
-                - **Storage Engine**: RocksDB with Raft consensus (an append-only log with group commit)
+                - **Storage Engine**: RocksDB with Raft consensus (an append-only log with group commit); the memory engine in the `memory-` rows
                 - **Test Mode**: on disk, every acknowledged write fsynced, in both servers
 
                 ### Configuration

@@ -105,7 +105,9 @@ public final class ReportCommand implements Callable<Integer> {
             }
             measure(servers, profile, launcher, recording);
             launcher.stopAll();
-            measureThree(programs, profile, launcher, recording);
+            measureOnNewClusters(programs, 3, ReportScenarios.ofThree(profile), launcher, recording);
+List<ServerProgram> inMemory = programs.stream().map(program -> program.name().equals(Recording.OURS) ? program.with("--storage-engine=memory") : program).toList();
+measureOnNewClusters(inMemory, 1, ReportScenarios.ofMemoryEngine(profile), launcher, recording);
             if (options.chosen("jmh")) {
                 MicroBenchmarks.run(profile, launcher.dir(), recording);
             }
@@ -125,20 +127,17 @@ public final class ReportCommand implements Callable<Integer> {
         measurement.cleanUp();
     }
 
-    /** Clusters of three, all members on this machine. */
-    private void measureThree(
-            List<ServerProgram> programs, Profile profile, ServerLauncher launcher, Recording recording) {
-        List<WorkloadScenario> rows = ReportScenarios.ofThree(profile);
+private void measureOnNewClusters(List<ServerProgram> programs, int members, List<WorkloadScenario> rows, ServerLauncher launcher, Recording recording) {
         if (programs.isEmpty()) {
             rows.forEach(row -> recording.skip(row.id(), "the server was running before"));
         } else if (rows.stream().map(WorkloadScenario::id).noneMatch(options::chosen)) {
             rows.forEach(row -> recording.skip(row.id(), "not chosen for this run"));
         } else {
             List<ServerUnderTest> leaders = programs.stream()
-                    .map(program -> ServerUnderTest.leaderOf(launcher.startCluster(program, 3), launcher))
+                    .map(program -> ServerUnderTest.leaderOf(launcher.startCluster(program, members), launcher))
                     .toList();
-            ReportRows measurement = new ReportRows(leaders, profile, options::chosen, launcher.dir());
-            measurement.warmUp(3);
+            ReportRows measurement = new ReportRows(leaders, options.profile(), options::chosen, launcher.dir());
+            measurement.warmUp(members);
             measurement.run(rows, options.repeatTime(), recording);
             launcher.stopAll();
         }

@@ -1,5 +1,7 @@
 package io.metastore.bench.report;
 
+import java.util.regex.Pattern;
+import io.metastore.bench.scenario.WorkloadScenario;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Spread;
@@ -12,6 +14,7 @@ import java.util.Optional;
 
 /** Renders one section for each workload. */
 final class ResultSections {
+    private static final Pattern SECONDS_OPTION = Pattern.compile("--seconds=([\\d.]+)");
     private static final String RULE = "\n---\n";
 
     private ResultSections() {}
@@ -21,13 +24,13 @@ final class ResultSections {
                 + String.join(
                         RULE + "\n",
                         largeScale(recording, profile),
-                        sustained(recording, profile),
-                        mixed(recording, profile),
+                        sustained(recording),
+                        mixed(recording),
                         watch(recording, profile),
                         transactions(recording, profile),
                         compaction(recording, profile),
                         restart(recording),
-                        JetcdSection.of(recording))
+                        JetcdSection.of(recording), memoryEngine(recording, profile))
                 + RULE;
     }
 
@@ -52,10 +55,10 @@ final class ResultSections {
                 + analysis(recording, "w1");
     }
 
-    private static String sustained(Recording recording, Profile profile) {
+    private static String sustained(Recording recording) {
         return section("2. Sustained Load Test")
                 + parameters(
-                        "Duration: %s seconds per round".formatted(Numbers.text(profile.sustainedSeconds())),
+                        duration(recording, "w2"),
                         "Concurrent clients: 20 on one connection, each putting new keys",
                         "Target rate: none in the first table; 100 ops/sec per client in the second",
                         "Total target: 2,000 ops/sec in the second table, open loop")
@@ -86,11 +89,11 @@ final class ResultSections {
                 .formatted(name(server), Numbers.text(first == 0 ? 0 : last / first));
     }
 
-    private static String mixed(Recording recording, Profile profile) {
+    private static String mixed(Recording recording) {
         StringBuilder out = new StringBuilder(section("3. Mixed Workload Test"))
                 .append(
                         parameters(
-                                "Duration: %s seconds per round".formatted(Numbers.text(profile.mixedSeconds())),
+                                duration(recording, "w3"),
                                 "Concurrent clients: 30 on one connection",
                                 "Workload distribution: 40% PUT, 40% GET, 10% RANGE, 10% DELETE operations",
                                 "`exact`: as published, a range reads the whole prefix, which grows with every put: a faster server has more to read",
@@ -100,11 +103,11 @@ final class ResultSections {
             String row = "w3-" + mode;
             MeasureTable table = new MeasureTable(recording, row).line("Total operations", Figure.COUNT);
             for (String kind : List.of("put", "get", "delete", "range")) {
-                table.line(kind.toUpperCase(java.util.Locale.ROOT) + ", /s", Figure.line(kind, "per_second"));
+                table.line(kind.toUpperCase(Locale.ROOT) + ", /s", Figure.line(kind, "per_second"));
             }
             for (String kind : List.of("put", "get", "delete", "range")) {
                 table.line(
-                        kind.toUpperCase(java.util.Locale.ROOT) + ", P99 ms",
+                        kind.toUpperCase(Locale.ROOT) + ", P99 ms",
                         Figure.line(kind, "p99_us").times(1e-3));
             }
             table.line("Errors", Figure.ERRORS)
@@ -224,6 +227,30 @@ final class ResultSections {
                                 Figure.detail("restart_first_get_s"),
                                 Headline.publishedOf(RestartRuns.ID)))
                 + "**Analysis:**\n- JVM startup accounts for most of the difference\n";
+    }
+
+    private static String memoryEngine(Recording recording, Profile profile) {
+        StringBuilder out = new StringBuilder(section("9. Memory Engine"))
+                .append(parameters(
+                        "The workloads of sections 1 to 5 on new servers, MetaStore with `--storage-engine=memory`",
+                        "The Raft log is still fsynced before each write is acknowledged; etcd runs unchanged"))
+                .append("**Results:**\n");
+        for (WorkloadScenario row : ReportScenarios.ofMemoryEngine(profile)) {
+            String published = Headline.publishedOf(row.id().substring(ReportScenarios.MEMORY_ENGINE.length()));
+            MeasureTable table = counts(new MeasureTable(recording, row.id()), "op/s", published).latencyAndCost("–");
+            out.append("\n`%s`:\n\n%s".formatted(row.arguments(), table.toMarkdown()));
+        }
+        return out.toString();
+    }
+
+    /** Reads the duration from a recorded command, because the profile may have changed since the recording. */
+    private static String duration(Recording recording, String rowPrefix) {
+        return recording.rows().stream()
+                .filter(row -> row.startsWith(rowPrefix) && !row.endsWith("-jetcd"))
+                .flatMap(row -> SECONDS_OPTION.matcher(recording.command(row).orElse("")).results())
+                .map(seconds -> "Duration: " + seconds.group(1) + " seconds per round")
+                .findFirst()
+                .orElse("Duration: not measured");
     }
 
     private static String section(String title) {

@@ -19,6 +19,7 @@ public record Profile(
         double warmupSeconds,
         double sustainedSeconds,
         double mixedSeconds,
+double jetcdSeconds,
         double singleSeconds,
         int percent,
         List<Integer> watchers,
@@ -31,7 +32,7 @@ public record Profile(
 
     /** A functional check that takes a few seconds. Its figures are meaningless. */
     public static final Profile MOMENT = new Profile(
-            "moment", 1, 1, 0, 0.1, 0.5, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
+            "moment", 1, 1, 0, 0.1, 0.5, 0.1, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
 
     public static final Profile QUICK = new Profile(
             "quick",
@@ -39,8 +40,7 @@ public record Profile(
             1,
             0,
             10,
-            8,
-            2,
+            8, 2, 2,
             1,
             100,
             List.of(100, 1_000, 10_000),
@@ -55,8 +55,7 @@ public record Profile(
             5,
             30,
             16,
-            5,
-            2,
+            30, 20, 2,
             1,
             100,
             List.of(100, 1_000, 10_000),
@@ -71,8 +70,7 @@ public record Profile(
             5,
             120,
             30,
-            300,
-            20,
+            300, 20, 20,
             4,
             100,
             List.of(100, 1_000, 10_000),

@@ -11,6 +11,9 @@ public final class ReportScenarios {
     /** The watch row with concurrent writers, whose events do not wait for one client's fsyncs. */
     public static final String BUSY_WATCH = "w4-busy";
 
+    /** The ID prefix of the rows on the memory engine. */
+    public static final String MEMORY_ENGINE = "memory-";
+
     /** The total number of keys, large enough to avoid contention between clients. */
     private static final int CURVE_KEYS = 100_000;
 
@@ -58,6 +61,15 @@ public final class ReportScenarios {
         return rows;
     }
 
+    /** Returns W1 to W5 for a member with the memory engine. */
+    public static List<WorkloadScenario> ofMemoryEngine(Profile profile) {
+        List<String> ids = List.of("w1", "w2", "w3-capped", "w4-" + profile.watchers().get(0), "w5");
+        return of(profile).stream()
+                .filter(row -> ids.contains(row.id()))
+                .map(row -> new WorkloadScenario(MEMORY_ENGINE + row.id(), row.arguments(), row.rounds()))
+                .toList();
+    }
+
     private static void workloads(Profile profile, List<WorkloadScenario> rows) {
         int rounds = profile.rounds();
         int pairs = profile.share(1_000);
@@ -92,7 +104,7 @@ public final class ReportScenarios {
     /** These rows are short because the client dominates them. It needs a longer warm-up than the servers. */
     private static void throughJetcd(Profile profile, List<WorkloadScenario> rows) {
         String client = " --client=jetcd --warmup-seconds=" + 2 * profile.warmupSeconds();
-        String time = seconds(profile.mixedSeconds()) + client;
+        String time = seconds(profile.jetcdSeconds()) + client;
         rows.add(new WorkloadScenario("w1-jetcd", "W1 --workers=50" + time, profile.rounds()));
         rows.add(new WorkloadScenario("w2-jetcd", "W2 --workers=20" + time, profile.rounds()));
         rows.add(new WorkloadScenario("w3-jetcd", "W3 --workers=30 --mode=capped" + time, profile.curveRounds()));

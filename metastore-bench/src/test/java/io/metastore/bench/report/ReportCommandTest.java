@@ -1,5 +1,7 @@
 package io.metastore.bench.report;
 
+import java.util.Map;
+import io.metastore.bench.scenario.Profile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.CommandRun;
@@ -62,7 +64,8 @@ class ReportCommandTest {
             "### 6. Compaction Test",
             "### 7. Restart Test",
             "### 8. Through jetcd",
-            "### Clients",
+"### 9. Memory Engine",
+"### Clients",
             "### Three Members",
             "## What These Figures Do Not Show");
 
@@ -110,6 +113,23 @@ class ReportCommandTest {
         assertThat(report("--from=" + figures, "--against=" + figures, "--out=" + dir.resolve("r.md"))
                         .out())
                 .contains("| w1 | 0.12 | 0.12 | +0.0 % |");
+    }
+
+    @Test
+    void showsTheRecordedDurationsInsteadOfThoseOfTheProfile() throws Exception {
+        Recording recording = Recording.begin(Profile.STANDARD, List.of(Recording.OURS), Map.of());
+        recording.command("w2", "workload W2 --seconds=5.0");
+
+        assertThat(MarkdownReport.of(recording)).contains("Duration: 5.0 seconds per round");
+    }
+
+    @Test
+    void showsMemoryEngineRowsAtThePublishedDurations() {
+        Recording recording = Recording.begin(Profile.STANDARD, List.of(Recording.OURS), Map.of());
+        recording.addRun("memory-w2", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1234))));
+
+        assertThat(MarkdownReport.of(recording))
+                .containsSubsequence("Memory Engine", "W2 --workers=20 --seconds=30.0", "| Throughput, op/s | 1,234 |", "--mode=capped --seconds=20.0");
     }
 
     @Test

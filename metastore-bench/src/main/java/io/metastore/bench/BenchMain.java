@@ -3,6 +3,7 @@ package io.metastore.bench;
 import io.metastore.bench.compare.CompareCommand;
 import io.metastore.bench.compare.SmokeCommand;
 import io.metastore.bench.load.LoadCommand;
+import io.metastore.bench.production.ProductionCommand;
 import io.metastore.bench.report.ReportCommand;
 import io.metastore.bench.scale.ScaleCommand;
 import io.metastore.bench.workload.WorkloadCommand;
@@ -15,6 +16,7 @@ import picocli.CommandLine.Command;
         description = "Load tests for etcd v3 servers.",
         mixinStandardHelpOptions = true,
         subcommands = {
+            ProductionCommand.class,
             LoadCommand.class,
             WorkloadCommand.class,
             CompareCommand.class,

@@ -1,11 +1,11 @@
 package io.metastore.bench.cluster;
 
 import com.sun.management.OperatingSystemMXBean;
-import java.lang.management.ManagementFactory;
-import io.metastore.bench.measure.ProcessUsage;
 import io.metastore.bench.measure.DiskProbe;
 import io.metastore.bench.measure.Latency;
+import io.metastore.bench.measure.ProcessUsage;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,8 +30,12 @@ public final class Environment {
                         Locale.ROOT,
                         "%d CPUs (%s), %d kB memory, %s %s",
                         Runtime.getRuntime().availableProcessors(),
-                        Files.isReadable(Path.of("/proc/cpuinfo")) ? firstValue("/proc/cpuinfo", "model name") : System.getProperty("os.arch"),
-                        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize() / 1024,
+                        Files.isReadable(Path.of("/proc/cpuinfo"))
+                                ? firstValue("/proc/cpuinfo", "model name")
+                                : System.getProperty("os.arch"),
+                        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                                        .getTotalMemorySize()
+                                / 1024,
                         System.getProperty("os.name"),
                         System.getProperty("os.version")));
         Latency disk = DiskProbe.run(dir, 2_000);
@@ -69,9 +73,9 @@ public final class Environment {
 
     /** Returns the JDK version and options of a JVM server, with local directories removed from paths. */
     private static String runtime(long pid) throws IOException {
-if (!ProcessUsage.HAS_PROC) {
-return "unknown runtime";
-}
+        if (!ProcessUsage.HAS_PROC) {
+            return "unknown runtime";
+        }
         Path executable = Files.readSymbolicLink(Path.of("/proc", Long.toString(pid), "exe"));
         Path release = executable.resolveSibling("../release").normalize();
         if (!executable.endsWith("java") || !Files.exists(release)) {

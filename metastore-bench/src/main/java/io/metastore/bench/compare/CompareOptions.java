@@ -89,7 +89,8 @@ final class CompareOptions {
     double dataScale;
 
     @Option(
-            names = "--max-foreign-percent", hidden = true,
+            names = "--max-foreign-percent",
+            hidden = true,
             defaultValue = "10",
             description = "CPU share of other processes above which an alternation counts as disturbed"
                     + " (${DEFAULT-VALUE})")
@@ -107,7 +108,10 @@ final class CompareOptions {
     @Nullable
     Integer quietWaitSeconds;
 
-    @Option(names = "--no-freeze", hidden = true, description = "leave the other server running instead of suspending it")
+    @Option(
+            names = "--no-freeze",
+            hidden = true,
+            description = "leave the other server running instead of suspending it")
     boolean noFreeze;
 
     @Option(
@@ -117,19 +121,22 @@ final class CompareOptions {
     long quotaBytes;
 
     @Option(
-            names = "--scale-keys", hidden = true,
+            names = "--scale-keys",
+            hidden = true,
             defaultValue = "10000000",
             description = "keys of 100 bytes in the scale rows (${DEFAULT-VALUE})")
     int scaleKeys;
 
     @Option(
-            names = "--snapshot-gigabytes", hidden = true,
+            names = "--snapshot-gigabytes",
+            hidden = true,
             defaultValue = "1",
             description = "data size for snapshot-1g (${DEFAULT-VALUE})")
     double snapshotGigabytes;
 
     @Option(
-            names = "--defrag-gigabytes", hidden = true,
+            names = "--defrag-gigabytes",
+            hidden = true,
             defaultValue = "5",
             description = "data size for defrag-5g, half of it overwritten (${DEFAULT-VALUE})")
     double defragGigabytes;

@@ -31,7 +31,12 @@ final class DisturbedPuts {
 
     /** Adds the rows to the report. */
     static void report(
-            Report report, String id, String durationLabel, @Nullable Goal durationGoal, DisturbedPuts etcd, DisturbedPuts ours) {
+            Report report,
+            String id,
+            String durationLabel,
+            @Nullable Goal durationGoal,
+            DisturbedPuts etcd,
+            DisturbedPuts ours) {
         report.add(row(id, durationLabel, etcd.seconds, ours.seconds, durationGoal));
         report.add(row(id, "p99 of puts before, ms", etcd.before, ours.before, null));
         report.add(row(id, "p99 of puts meanwhile, ms", etcd.meanwhile, ours.meanwhile, null));

@@ -50,8 +50,6 @@ record MeasureRow(
     }
 
     private static String text(Spread spread) {
-        return spread.min() == spread.max()
-                ? String.format(Locale.ROOT, "%.2f", spread.median())
-                : spread.toString();
+        return spread.min() == spread.max() ? String.format(Locale.ROOT, "%.2f", spread.median()) : spread.toString();
     }
 }

@@ -1,7 +1,7 @@
 package io.metastore.bench.compare;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Spread;
 import io.metastore.bench.runner.Alternation;
 import io.metastore.bench.scenario.Goal;

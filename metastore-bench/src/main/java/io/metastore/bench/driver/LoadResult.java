@@ -1,8 +1,8 @@
 package io.metastore.bench.driver;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.CpuSample;
 import io.metastore.bench.measure.Latency;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.ProcessUsage;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -108,11 +108,11 @@ public record LoadResult(
         map.put("client_cpu_us_per_op", clientMicrosPerOperation());
         map.put("foreign_cpu_share", cpu.foreignShare());
         if (serverMemory.isKnown()) {
-map.put("server_rss_bytes", serverMemory.residentBytes());
-        map.put("server_rss_anonymous_bytes", serverMemory.anonymousBytes());
-        map.put("server_rss_peak_bytes", serverMemory.peakBytes());
+            map.put("server_rss_bytes", serverMemory.residentBytes());
+            map.put("server_rss_anonymous_bytes", serverMemory.anonymousBytes());
+            map.put("server_rss_peak_bytes", serverMemory.peakBytes());
         }
-map.putAll(more);
+        map.putAll(more);
         return map;
     }
 
@@ -137,7 +137,7 @@ map.putAll(more);
         line(
                 text,
                 "  CPU us/operation: server %s  client %.2f;  foreign CPU %s",
-Numbers.format("%.1f", serverMicrosPerOperation()),
+                Numbers.format("%.1f", serverMicrosPerOperation()),
                 clientMicrosPerOperation(),
                 Numbers.format("%.1f %%", cpu.foreignShare() * 100));
         threadMicrosPerOperation().forEach((thread, micros) -> {

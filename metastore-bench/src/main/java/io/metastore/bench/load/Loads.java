@@ -173,9 +173,9 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
             details.put("streams", result.operations());
             details.put("messages", phase.recorder().messages());
             if (result.serverMemory().isKnown()) {
-details.put("rss_before_bytes", before);
-            details.put("rss_most_bytes", resident.getMax());
-}
+                details.put("rss_before_bytes", before);
+                details.put("rss_most_bytes", resident.getMax());
+            }
             return result.withOperations(result.operations() * keys.count()).with(details);
         }
     }

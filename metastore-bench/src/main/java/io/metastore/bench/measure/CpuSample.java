@@ -1,10 +1,10 @@
 package io.metastore.bench.measure;
 
 import java.nio.file.Files;
-import java.util.LongSummaryStatistics;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -39,12 +39,15 @@ public record CpuSample(
         for (long pid : serverPids) {
             ProcessUsage.threadNanos(pid).forEach((name, used) -> threads.merge(name, used, Long::sum));
         }
-LongSummaryStatistics servers = serverPids.stream().mapToLong(ProcessUsage::cpuNanos).summaryStatistics();
+        LongSummaryStatistics servers =
+                serverPids.stream().mapToLong(ProcessUsage::cpuNanos).summaryStatistics();
         return new CpuSample(
                 System.nanoTime(),
                 serverPids.isEmpty() || servers.getMin() < 0 ? ProcessUsage.UNKNOWN_NANOS : servers.getSum(),
                 ProcessUsage.cpuNanos(ProcessHandle.current().pid()),
-                Files.isReadable(MACHINE_STAT) ? parseMachineNanos(ProcessUsage.read(MACHINE_STAT)) : ProcessUsage.UNKNOWN_NANOS,
+                Files.isReadable(MACHINE_STAT)
+                        ? parseMachineNanos(ProcessUsage.read(MACHINE_STAT))
+                        : ProcessUsage.UNKNOWN_NANOS,
                 threads);
     }
 
@@ -52,7 +55,9 @@ LongSummaryStatistics servers = serverPids.stream().mapToLong(ProcessUsage::cpuN
         long nanos = later.atNanos - atNanos;
         long server = serverNanos < 0 ? ProcessUsage.UNKNOWN_NANOS : later.serverNanos - serverNanos;
         long client = later.clientNanos - clientNanos;
-        double foreign = machineNanos < 0 ? Double.NaN : (double) Math.max(0, later.machineNanos - machineNanos - Math.max(0, server) - client);
+        double foreign = machineNanos < 0
+                ? Double.NaN
+                : (double) Math.max(0, later.machineNanos - machineNanos - Math.max(0, server) - client);
         Map<String, Long> threads = new TreeMap<>(later.serverThreads);
         // The sum for a name drops when one of its threads exits.
         threads.replaceAll((name, used) -> Math.max(0, used - serverThreads.getOrDefault(name, 0L)));

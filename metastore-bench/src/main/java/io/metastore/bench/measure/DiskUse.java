@@ -18,13 +18,11 @@ public record DiskUse(long writtenBytes, long writes, long flushes, long readByt
 
     /** Returns the counters of the file's device; empty if there are none, as on overlay file systems. */
     public static Optional<DiskUse> of(Path file) throws IOException {
-Path diskstats = Path.of("/proc/diskstats");
-if (!Files.isReadable(diskstats)) {
-return Optional.empty();
-}
-return parse(
-                ProcessUsage.read(diskstats),
-                ((Number) Files.getAttribute(file, "unix:dev")).longValue());
+        Path diskstats = Path.of("/proc/diskstats");
+        if (!Files.isReadable(diskstats)) {
+            return Optional.empty();
+        }
+        return parse(ProcessUsage.read(diskstats), ((Number) Files.getAttribute(file, "unix:dev")).longValue());
     }
 
     public DiskUse since(DiskUse earlier) {

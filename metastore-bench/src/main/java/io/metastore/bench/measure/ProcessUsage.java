@@ -1,12 +1,12 @@
 package io.metastore.bench.measure;
 
 import com.sun.management.OperatingSystemMXBean;
-import java.lang.management.ManagementFactory;
-import java.time.Duration;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -62,16 +62,20 @@ public final class ProcessUsage {
             return parseCpuNanos(read(Path.of("/proc", Long.toString(pid), "stat")));
         }
         if (pid == ProcessHandle.current().pid()) {
-            return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime();
+            return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                    .getProcessCpuTime();
         }
-        return ProcessHandle.of(pid).flatMap(process -> process.info().totalCpuDuration()).map(Duration::toNanos).orElse(UNKNOWN_NANOS);
+        return ProcessHandle.of(pid)
+                .flatMap(process -> process.info().totalCpuDuration())
+                .map(Duration::toNanos)
+                .orElse(UNKNOWN_NANOS);
     }
 
     /** Returns the CPU time of the live threads, grouped by name without a numeric suffix. */
     public static Map<String, Long> threadNanos(long pid) {
-if (!HAS_PROC) {
-return Map.of();
-}
+        if (!HAS_PROC) {
+            return Map.of();
+        }
         Map<String, Long> threads = new HashMap<>();
         try (DirectoryStream<Path> tasks = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
             for (Path task : tasks) {

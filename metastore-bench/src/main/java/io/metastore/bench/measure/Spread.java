@@ -25,6 +25,8 @@ public record Spread(double median, double min, double max) {
 
     @Override
     public String toString() {
-        return Double.isNaN(median) ? Numbers.NOT_MEASURED : String.format(Locale.ROOT, "%.2f (%.2f..%.2f)", median, min, max);
+        return Double.isNaN(median)
+                ? Numbers.NOT_MEASURED
+                : String.format(Locale.ROOT, "%.2f (%.2f..%.2f)", median, min, max);
     }
 }

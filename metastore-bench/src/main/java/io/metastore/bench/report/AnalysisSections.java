@@ -44,8 +44,8 @@ final class AnalysisSections {
                 + "\n2. **Latency**, P99 of MetaStore / etcd, where it is above 1\n"
                 + nested(latency)
                 + "\n3. **Resident memory**, MetaStore / etcd, after the sustained load\n"
-                + nested(List.of(memory.map((Spread ratio) -> Numbers.text(ratio))
-                        .orElse("not measured on both servers")));
+                + nested(List.of(
+                        memory.map((Spread ratio) -> Numbers.text(ratio)).orElse("not measured on both servers")));
     }
 
     private static List<String> named(List<Comparisons.Comparison> all, boolean above) {

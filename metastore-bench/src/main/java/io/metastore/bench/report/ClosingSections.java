@@ -186,9 +186,11 @@ final class ClosingSections {
                 *Version*: %s
                 *Status*: %s
                 """.formatted(
-                recording.object("jmh").isPresent() ? "" : " (not there: " + MicroBenchmarks.missingReason(recording) + ")",
-                recording.fact("date"),
-                recording.version(),
-                recording.profile().equals("full") ? "complete" : "complete, profile " + recording.profile());
+                        recording.object("jmh").isPresent()
+                                ? ""
+                                : " (not there: " + MicroBenchmarks.missingReason(recording) + ")",
+                        recording.fact("date"),
+                        recording.version(),
+                        recording.profile().equals("full") ? "complete" : "complete, profile " + recording.profile());
     }
 }

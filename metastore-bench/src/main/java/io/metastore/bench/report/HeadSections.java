@@ -167,7 +167,8 @@ final class HeadSections {
     }
 
     private static String repetition(Object seconds) {
-        return String.format(Locale.ROOT, """
+        return String.format(
+                Locale.ROOT, """
                 Before each row, the keys of earlier rows are deleted and compacted. Beside etcd, the noisiest row
                 then gets more rounds, until each ratio has a standard error of %s %% or %d rounds, or the time budget is spent:
                 `--repeat-seconds=%s` for each row. Resident memory depends on the earlier rows; the rows of value sizes come last.

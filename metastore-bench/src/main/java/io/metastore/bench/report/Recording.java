@@ -199,8 +199,7 @@ final class Recording {
         StringBuilder line = new StringBuilder(row);
         for (String server : List.of(ETCD, OURS)) {
             spread(row, server, Figure.PER_SECOND)
-                    .ifPresent(
-                            rate -> line.append(String.format(Locale.ROOT, " | %s %.0f/s", server, rate.median())));
+                    .ifPresent(rate -> line.append(String.format(Locale.ROOT, " | %s %.0f/s", server, rate.median())));
             failure(row, server).ifPresent(why -> line.append(" | %s: %s".formatted(server, why)));
         }
         ratio(row, Figure.PER_SECOND)

@@ -106,8 +106,11 @@ public final class ReportCommand implements Callable<Integer> {
             measure(servers, profile, launcher, recording);
             launcher.stopAll();
             measureOnNewClusters(programs, 3, ReportScenarios.ofThree(profile), launcher, recording);
-List<ServerProgram> inMemory = programs.stream().map(program -> program.name().equals(Recording.OURS) ? program.with("--storage-engine=memory") : program).toList();
-measureOnNewClusters(inMemory, 1, ReportScenarios.ofMemoryEngine(profile), launcher, recording);
+            List<ServerProgram> inMemory = programs.stream()
+                    .map(program ->
+                            program.name().equals(Recording.OURS) ? program.with("--storage-engine=memory") : program)
+                    .toList();
+            measureOnNewClusters(inMemory, 1, ReportScenarios.ofMemoryEngine(profile), launcher, recording);
             if (options.chosen("jmh")) {
                 MicroBenchmarks.run(profile, launcher.dir(), recording);
             }
@@ -127,7 +130,12 @@ measureOnNewClusters(inMemory, 1, ReportScenarios.ofMemoryEngine(profile), launc
         measurement.cleanUp();
     }
 
-private void measureOnNewClusters(List<ServerProgram> programs, int members, List<WorkloadScenario> rows, ServerLauncher launcher, Recording recording) {
+    private void measureOnNewClusters(
+            List<ServerProgram> programs,
+            int members,
+            List<WorkloadScenario> rows,
+            ServerLauncher launcher,
+            Recording recording) {
         if (programs.isEmpty()) {
             rows.forEach(row -> recording.skip(row.id(), "the server was running before"));
         } else if (rows.stream().map(WorkloadScenario::id).noneMatch(options::chosen)) {

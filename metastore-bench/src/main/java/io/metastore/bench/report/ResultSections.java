@@ -1,16 +1,16 @@
 package io.metastore.bench.report;
 
-import java.util.regex.Pattern;
-import io.metastore.bench.scenario.WorkloadScenario;
 import io.metastore.bench.measure.Markdown;
 import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.Spread;
 import io.metastore.bench.scenario.Profile;
 import io.metastore.bench.scenario.ReportScenarios;
+import io.metastore.bench.scenario.WorkloadScenario;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Renders one section for each workload. */
 final class ResultSections {
@@ -30,7 +30,8 @@ final class ResultSections {
                         transactions(recording, profile),
                         compaction(recording, profile),
                         restart(recording),
-                        JetcdSection.of(recording), memoryEngine(recording, profile))
+                        JetcdSection.of(recording),
+                        memoryEngine(recording, profile))
                 + RULE;
     }
 
@@ -237,7 +238,8 @@ final class ResultSections {
                 .append("**Results:**\n");
         for (WorkloadScenario row : ReportScenarios.ofMemoryEngine(profile)) {
             String published = Headline.publishedOf(row.id().substring(ReportScenarios.MEMORY_ENGINE.length()));
-            MeasureTable table = counts(new MeasureTable(recording, row.id()), "op/s", published).latencyAndCost("–");
+            MeasureTable table = counts(new MeasureTable(recording, row.id()), "op/s", published)
+                    .latencyAndCost("–");
             out.append("\n`%s`:\n\n%s".formatted(row.arguments(), table.toMarkdown()));
         }
         return out.toString();
@@ -247,7 +249,9 @@ final class ResultSections {
     private static String duration(Recording recording, String rowPrefix) {
         return recording.rows().stream()
                 .filter(row -> row.startsWith(rowPrefix) && !row.endsWith("-jetcd"))
-                .flatMap(row -> SECONDS_OPTION.matcher(recording.command(row).orElse("")).results())
+                .flatMap(row -> SECONDS_OPTION
+                        .matcher(recording.command(row).orElse(""))
+                        .results())
                 .map(seconds -> "Duration: " + seconds.group(1) + " seconds per round")
                 .findFirst()
                 .orElse("Duration: not measured");
@@ -281,8 +285,7 @@ final class ResultSections {
     private static String analysis(Recording recording, String row, String... more) {
         List<String> lines = new ArrayList<>();
         Optional<Spread> errors = recording.spread(row, Recording.OURS, Figure.ERRORS);
-        errors.ifPresent(
-                e -> lines.add("Errors of MetaStore: %s at most in a round".formatted(Numbers.text(e.max()))));
+        errors.ifPresent(e -> lines.add("Errors of MetaStore: %s at most in a round".formatted(Numbers.text(e.max()))));
         recording
                 .ratio(row, Figure.PER_SECOND)
                 .ifPresent(r -> lines.add("Throughput against etcd: " + Numbers.text(r)));

@@ -21,8 +21,9 @@ public final class JitWarmUp {
             long clientBefore = clientCompilerNanos();
             CpuSample.Use cpu = load.get().orThrow().cpu();
             // Without per-thread CPU times, the warm-up runs until the limit.
-            compiling = cpu.serverThreads().isEmpty() || ProcessUsage.compilerNanos(cpu.serverThreads()) + clientCompilerNanos() - clientBefore
-                    > IDLE_SHARE * cpu.nanos();
+            compiling = cpu.serverThreads().isEmpty()
+                    || ProcessUsage.compilerNanos(cpu.serverThreads()) + clientCompilerNanos() - clientBefore
+                            > IDLE_SHARE * cpu.nanos();
         } while (compiling && System.nanoTime() - deadline < 0);
     }
 

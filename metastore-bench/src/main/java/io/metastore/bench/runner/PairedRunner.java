@@ -51,7 +51,8 @@ public final class PairedRunner {
         }
     }
 
-    private static <T> List<T> ordered(List<T> items, int round) {
+    /** Returns the items in the order of the round: reversed if its number is odd. */
+    public static <T> List<T> ordered(List<T> items, int round) {
         List<T> ordered = new ArrayList<>(items);
         if (round % 2 == 1) {
             Collections.reverse(ordered);

@@ -1,7 +1,7 @@
 package io.metastore.bench.scale;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.driver.LoadResult;
+import io.metastore.bench.measure.Numbers;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -45,9 +45,9 @@ record Point(
                 size,
                 operation,
                 perSecond,
-Numbers.format("%.1f", cpuMicros),
+                Numbers.format("%.1f", cpuMicros),
                 p99Micros / 1e3,
-Numbers.format("%.0f", residentMebibytes));
+                Numbers.format("%.0f", residentMebibytes));
     }
 
     Map<String, Object> toMap() {

@@ -63,7 +63,8 @@ public final class ReportScenarios {
 
     /** Returns W1 to W5 for a member with the memory engine. */
     public static List<WorkloadScenario> ofMemoryEngine(Profile profile) {
-        List<String> ids = List.of("w1", "w2", "w3-capped", "w4-" + profile.watchers().get(0), "w5");
+        List<String> ids =
+                List.of("w1", "w2", "w3-capped", "w4-" + profile.watchers().get(0), "w5");
         return of(profile).stream()
                 .filter(row -> ids.contains(row.id()))
                 .map(row -> new WorkloadScenario(MEMORY_ENGINE + row.id(), row.arguments(), row.rounds()))

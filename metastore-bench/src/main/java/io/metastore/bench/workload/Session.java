@@ -1,6 +1,5 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.measure.ProcessUsage;
 import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.driver.ClientKind;
 import io.metastore.bench.driver.LoadTarget;
@@ -10,6 +9,7 @@ import io.metastore.bench.driver.Progress;
 import io.metastore.bench.driver.Script;
 import io.metastore.bench.driver.WorkerPool;
 import io.metastore.bench.measure.Numbers;
+import io.metastore.bench.measure.ProcessUsage;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -64,7 +64,7 @@ record Session(LoadTarget target, ClientKind client, String keyPrefix, Progress 
 
     /** Returns the server's memory usage; empty if it is unknown. */
     Map<String, Object> server() {
-ProcessUsage.Memory memory = target.memory();
-return memory.isKnown() ? Map.of("server_rss_bytes", memory.residentBytes()) : Map.of();
+        ProcessUsage.Memory memory = target.memory();
+        return memory.isKnown() ? Map.of("server_rss_bytes", memory.residentBytes()) : Map.of();
     }
 }

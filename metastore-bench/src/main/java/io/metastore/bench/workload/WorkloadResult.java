@@ -1,10 +1,10 @@
 package io.metastore.bench.workload;
 
-import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.driver.Errors;
 import io.metastore.bench.driver.LoadResult;
 import io.metastore.bench.driver.Phase;
 import io.metastore.bench.measure.CpuSample;
+import io.metastore.bench.measure.Numbers;
 import io.metastore.bench.measure.ProcessUsage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -60,14 +60,18 @@ public record WorkloadResult(
         StringBuilder text = new StringBuilder();
         text.append(id).append(' ').append(title).append('\n').append(Row.header());
         rows.forEach(row -> text.append(row.toText()));
-        details.forEach((name, value) ->
-                text.append("  ").append(name).append(": ").append(value.equals(Double.NaN) ? Numbers.NOT_MEASURED : value).append('\n'));
+        details.forEach((name, value) -> text.append("  ")
+                .append(name)
+                .append(": ")
+                .append(value.equals(Double.NaN) ? Numbers.NOT_MEASURED : value)
+                .append('\n'));
         text.append(String.format(
                 Locale.ROOT, "  errors: %d %s, allowed %s %%\n", errors.total(), errors.byCode(), allowedErrorPercent));
         errors.byText()
                 .forEach((message, count) -> text.append(String.format(Locale.ROOT, "    %d x %s\n", count, message)));
         text.append(published.toText(rows.get(0).perSecond()));
-        failureReasons().forEach(reason -> text.append("  FAILED: ").append(reason).append('\n'));
+        failureReasons()
+                .forEach(reason -> text.append("  FAILED: ").append(reason).append('\n'));
         return text.toString();
     }
 

@@ -68,7 +68,7 @@ class ArchitectureTest {
             .layer("runner")
             .definedBy("..bench.runner")
             .layer("commands")
-            .definedBy("..bench.compare", "..bench.report", "..bench.scale")
+            .definedBy("..bench.compare", "..bench.production", "..bench.report", "..bench.scale")
             .whereLayer("commands")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("runner")

@@ -1,10 +1,10 @@
 package io.metastore.bench.cluster;
 
-import io.metastore.bench.measure.ProcessUsage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.bench.measure.ProcessUsage;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -33,9 +33,9 @@ class ServerProcessTest {
     }
 
     private static void awaitState(long pid, char wanted) throws Exception {
-if (!ProcessUsage.HAS_PROC) {
-return;
-}
+        if (!ProcessUsage.HAS_PROC) {
+            return;
+        }
         long end = System.nanoTime() + 5_000_000_000L;
         while (state(pid) != wanted && System.nanoTime() < end) {
             Thread.onSpinWait();
@@ -62,8 +62,7 @@ return;
             server.close();
         }
 
-        assertThat(server.isAlive())
-                .isFalse();
+        assertThat(server.isAlive()).isFalse();
         assertThat(Files.readString(dir.resolve("a/server.log")))
                 .contains("--data-dir=" + dir.resolve("a/data"))
                 .contains("--listen-client-urls=http://" + server.endpoint())

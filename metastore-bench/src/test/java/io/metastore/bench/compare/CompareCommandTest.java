@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.BenchMain;
 import io.metastore.bench.FakeEtcd;
+import io.metastore.bench.measure.ProcessUsage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -157,7 +158,9 @@ class CompareCommandTest {
                 .contains("| startup | fresh member to ready line, s |");
         assertThat(Files.readString(json)).contains("\"id\": \"put-50\"");
         assertThat(dir.resolve("work")).isEmptyDirectory();
-        assertThat(ProcessHandle.current().children().filter(ProcessHandle::isAlive))
-                .isEmpty();
+        if (ProcessUsage.HAS_PROC) {
+            assertThat(ProcessHandle.current().children().filter(ProcessHandle::isAlive))
+                    .isEmpty();
+        }
     }
 }

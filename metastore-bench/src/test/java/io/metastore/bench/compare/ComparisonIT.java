@@ -50,7 +50,8 @@ class ComparisonIT {
                 "--work-dir=" + dir.resolve("work"));
         ServerProgram fake = new ServerProgram("fake", FakeEtcd.program(dir), List.of());
         List<String> notes = new ArrayList<>();
-        List<ServerSetup> sides = List.of(new RecordingSetup("one", fake, notes), new RecordingSetup("other", fake, notes));
+        List<ServerSetup> sides =
+                List.of(new RecordingSetup("one", fake, notes), new RecordingSetup("other", fake, notes));
 
         AtomicInteger loads = new AtomicInteger();
         Scenario numbered = Scenario.of(

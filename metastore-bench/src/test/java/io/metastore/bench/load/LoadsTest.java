@@ -56,7 +56,8 @@ class LoadsTest {
     void authenticatesAUserRestrictedToTheKeyPrefix() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads anonymous = loads(etcd.endpoint(), Access.PLAIN);
-            AuthTokens tokens = anonymous.driver()
+            AuthTokens tokens = anonymous
+                    .driver()
                     .admin(LIMIT)
                     .enableAuth(anonymous.keys().all().key());
 
@@ -71,10 +72,13 @@ class LoadsTest {
                             "user bench",
                             "bench is bench",
                             "on");
-            assertThat(anonymous.put(SHORT).errorTexts()).containsKey("PERMISSION_DENIED: etcdserver: permission denied");
+            assertThat(anonymous.put(SHORT).errorTexts())
+                    .containsKey("PERMISSION_DENIED: etcdserver: permission denied");
             assertThat(anonymous.withToken(tokens.user()).put(SHORT).errors()).isZero();
-            assertThat(anonymous.withToken(tokens.user()).compact(LIMIT).errors()).isPositive();
-            assertThat(anonymous.withToken(tokens.root()).compact(LIMIT).errors()).isZero();
+            assertThat(anonymous.withToken(tokens.user()).compact(LIMIT).errors())
+                    .isPositive();
+            assertThat(anonymous.withToken(tokens.root()).compact(LIMIT).errors())
+                    .isZero();
         }
     }
 

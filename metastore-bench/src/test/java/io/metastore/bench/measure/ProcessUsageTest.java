@@ -1,10 +1,10 @@
 package io.metastore.bench.measure;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,12 +41,14 @@ class ProcessUsageTest {
     @Test
     void unknownUsageIsNotReportedAsZero() {
         long unknown = ProcessUsage.UNKNOWN_NANOS;
-        CpuSample.Use use = new CpuSample(0, unknown, 0, unknown, Map.of()).until(new CpuSample(1_000, unknown, 200, unknown, Map.of()));
+        CpuSample.Use use = new CpuSample(0, unknown, 0, unknown, Map.of())
+                .until(new CpuSample(1_000, unknown, 200, unknown, Map.of()));
 
         assertThat(use.clientNanos()).isEqualTo(200);
         assertThat(use.serverSeconds()).isNaN();
         assertThat(use.foreignShare()).isNaN();
-        assertThat(Numbers.text(ProcessUsage.Memory.UNKNOWN.residentMebibytes())).isEqualTo("not measured");
+        assertThat(Numbers.text(ProcessUsage.Memory.UNKNOWN.residentMebibytes()))
+                .isEqualTo("not measured");
     }
 
     @Test
@@ -66,7 +68,7 @@ class ProcessUsageTest {
 
     @Test
     void threadCpuDoesNotExceedProcessCpu() {
-assumeTrue(ProcessUsage.HAS_PROC, "needs /proc");
+        assumeTrue(ProcessUsage.HAS_PROC, "needs /proc");
         long pid = ProcessHandle.current().pid();
         Map<String, Long> threads = ProcessUsage.threadNanos(pid);
         // Each thread's time is rounded separately.

@@ -1,16 +1,16 @@
 package io.metastore.bench.report;
 
-import java.util.Map;
-import io.metastore.bench.scenario.Profile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.bench.CommandRun;
+import io.metastore.bench.scenario.Profile;
 import io.metastore.server.MetaStoreServer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,8 +64,8 @@ class ReportCommandTest {
             "### 6. Compaction Test",
             "### 7. Restart Test",
             "### 8. Through jetcd",
-"### 9. Memory Engine",
-"### Clients",
+            "### 9. Memory Engine",
+            "### Clients",
             "### Three Members",
             "## What These Figures Do Not Show");
 
@@ -129,7 +129,11 @@ class ReportCommandTest {
         recording.addRun("memory-w2", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", 1234))));
 
         assertThat(MarkdownReport.of(recording))
-                .containsSubsequence("Memory Engine", "W2 --workers=20 --seconds=30.0", "| Throughput, op/s | 1,234 |", "--mode=capped --seconds=20.0");
+                .containsSubsequence(
+                        "Memory Engine",
+                        "W2 --workers=20 --seconds=30.0",
+                        "| Throughput, op/s | 1,234 |",
+                        "--mode=capped --seconds=20.0");
     }
 
     @Test

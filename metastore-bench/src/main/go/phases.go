@@ -1,0 +1,224 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const requestInterval = time.Second / 100
+
+// round runs phases on one cluster. docs/benchmarks.md describes them.
+type round struct {
+	registry
+	cluster *cluster
+	divisor int
+}
+
+func runRound(c *cluster, names []string, divisor int) error {
+	if err := emitMean("bootstrap-ms", 1, func() error { return c.start(c.members[:]...) }); err != nil {
+		return err
+	}
+	client, err := c.connect(c.members[:]...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	r := &round{cluster: c, divisor: divisor}
+	r.registry = registry{client: client, pods: r.count(5000)}
+	phases := map[string]func() error{
+		"idle": r.idle, "load": r.load, "steady": r.steady, "list": r.list,
+		"connect": r.connect, "peak": r.peak, "restart": r.restart, "failover": r.failover,
+	}
+	for _, name := range names {
+		phase, found := phases[name]
+		if !found {
+			return fmt.Errorf("unknown phase %q", name)
+		}
+		if err := phase(); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+func (r *round) count(full int) int { return max(1, full/r.divisor) }
+
+func (r *round) seconds(full int) time.Duration {
+	return time.Duration(full) * time.Second / time.Duration(r.divisor)
+}
+
+func (r *round) idle() error {
+	time.Sleep(r.seconds(5))
+	before := sampleUsage(r.cluster)
+	time.Sleep(r.seconds(10))
+	sampleUsage(r.cluster).emitSince(before, "idle")
+	return nil
+}
+
+func (r *round) load() error {
+	return emitMean("load-ms", 1, func() error {
+		_, err := closedLoop(16, func(n int) bool { return n < r.pods }, r.create)
+		return err
+	})
+}
+
+func (r *round) steady() error {
+	const endMarker = registryPrefix + "end"
+	watchResults := make(chan error, clusterSize)
+	for _, m := range r.cluster.members {
+		client, err := r.cluster.connect(m)
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		go func() { watchResults <- watchUntil(client, endMarker) }()
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), r.seconds(40))
+	defer cancel()
+	before := sampleUsage(r.cluster)
+	readResult := make(chan samples, 1)
+	go func() { readResult <- openLoop(ctx, requestInterval, r.read) }()
+	updates := openLoop(ctx, requestInterval, r.update)
+	reads := <-readResult
+	sampleUsage(r.cluster).emitSince(before, "steady")
+	updates.emit("update")
+	reads.emit("read")
+
+	// The marker is written repeatedly, because on a slow machine a watch may not have been created yet.
+	err := retry(20*time.Millisecond, func() error {
+		if len(watchResults) == clusterSize {
+			return nil
+		}
+		_, err := do(r.client, clientv3.OpPut(endMarker, ""))
+		return errors.Join(errors.New("a watch did not receive the last write"), err)
+	})
+	for range len(watchResults) {
+		err = errors.Join(err, <-watchResults)
+	}
+	return errors.Join(updates.err(), reads.err(), err)
+}
+
+func (r *round) list() error {
+	if err := emitMean("first-list-ms", 1, r.listPods); err != nil {
+		return err
+	}
+	return emitMean("next-lists-ms", 5, r.listPods)
+}
+
+func (r *round) connect() error {
+	return emitMean("connect-ms", r.count(100), func() error { return r.cluster.probe(r.cluster.members[0]) })
+}
+
+func (r *round) peak() error {
+	start := time.Now()
+	updates, err := closedLoop(200, func(int) bool { return time.Since(start) < r.seconds(10) }, r.update)
+	if err != nil {
+		return err
+	}
+	emit("peak-updates-per-s", float64(updates)/time.Since(start).Seconds())
+	return nil
+}
+
+// restart counts failed updates and tolerates them: the client cannot retry a write that a stopping member has received.
+func (r *round) restart() error {
+	ctx, stopUpdates := context.WithCancel(context.Background())
+	defer stopUpdates()
+	updates := make(chan samples, 1)
+	go func() { updates <- openLoop(ctx, requestInterval, r.update) }()
+	var total float64
+	for _, m := range r.cluster.members {
+		time.Sleep(r.seconds(2))
+		millis, err := timed(func() error {
+			if err := m.stop(syscall.SIGTERM); err != nil {
+				return err
+			}
+			return r.cluster.start(m)
+		})
+		if err != nil {
+			return err
+		}
+		total += millis
+	}
+	emit("restart-ms", total/clusterSize)
+	time.Sleep(r.seconds(3))
+	stopUpdates()
+	(<-updates).emit("restart-update")
+	return nil
+}
+
+func (r *round) failover() error {
+	outages := make([]float64, r.count(3))
+	for i := range outages {
+		leader, follower, err := r.findLeader()
+		if err != nil {
+			return err
+		}
+		if outages[i], err = r.measureOutage(leader, follower); err != nil {
+			return err
+		}
+		if err := r.cluster.start(leader); err != nil {
+			return err
+		}
+		time.Sleep(r.seconds(3))
+	}
+	slices.Sort(outages)
+	emit("failover-ms", outages[len(outages)/2])
+	return nil
+}
+
+func (r *round) findLeader() (leader, follower *member, err error) {
+	err = retry(100*time.Millisecond, func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+		defer cancel()
+		for i, m := range r.cluster.members {
+			status, err := r.client.Status(ctx, m.clientURL())
+			if err != nil {
+				return err
+			}
+			if status.Leader == status.Header.MemberId {
+				leader, follower = m, r.cluster.members[(i+1)%clusterSize]
+				return nil
+			}
+		}
+		return errors.New("no member is the leader")
+	})
+	return leader, follower, err
+}
+
+// measureOutage returns the milliseconds from killing the leader until the follower acknowledges a write.
+func (r *round) measureOutage(leader, follower *member) (float64, error) {
+	client, err := r.cluster.connect(follower)
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	put := clientv3.OpPut("probe", "")
+	if _, err := do(client, put); err != nil {
+		return 0, err
+	}
+	return timed(func() error {
+		killed := time.Now()
+		if err := leader.stop(syscall.SIGKILL); err != nil {
+			return err
+		}
+		return retry(10*time.Millisecond, func() error {
+			// A write that was forwarded to the dead leader hangs, so attempts are short at first.
+			// Later ones are longer, so that a machine with slow writes still completes the phase.
+			timeout := 100 * time.Millisecond
+			if time.Since(killed) > 30*time.Second {
+				timeout = requestTimeout
+			}
+			ctx, cancel := context.WithTimeout(context.Background(), timeout)
+			defer cancel()
+			_, err := client.Do(ctx, put)
+			return err
+		})
+	})
+}

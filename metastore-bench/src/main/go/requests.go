@@ -1,0 +1,127 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+const (
+	registryPrefix = "/registry/"
+	podPrefix      = registryPrefix + "pods/"
+	namespaces     = 50
+	podBytes       = 6000
+	nodes          = 1000
+	heartbeatBytes = 500
+	pageSize       = 500
+	requestTimeout = 20 * time.Second
+)
+
+// registry makes requests like those of a Kubernetes API server, and checks the responses.
+type registry struct {
+	client *clientv3.Client
+	pods   int
+}
+
+// do cancels the request after requestTimeout. It sends no gRPC deadline.
+func do(client *clientv3.Client, op clientv3.Op) (clientv3.OpResponse, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	timer := time.AfterFunc(requestTimeout, cancel)
+	defer timer.Stop()
+	response, err := client.Do(ctx, op)
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("no response within %s", requestTimeout)
+	}
+	return response, err
+}
+
+func podKey(n int) string {
+	return fmt.Sprintf("%sns%02d/pod-%06d", podPrefix, n%namespaces, n)
+}
+
+func randomLetters(length int) string {
+	const alphabet = "abcdefghijklmnopqrstuvwxyz"
+	letters := make([]byte, length)
+	for i := range letters {
+		letters[i] = alphabet[rand.Intn(len(alphabet))]
+	}
+	return string(letters)
+}
+
+func (r registry) create(n int) error {
+	_, err := do(r.client, clientv3.OpPut(podKey(n), randomLetters(podBytes)))
+	return err
+}
+
+// update runs a transaction whose guard always holds. Every fifth one writes a pod, and the rest write node heartbeats.
+func (r registry) update(n int) error {
+	key, size := fmt.Sprintf("%sleases/node-%04d", registryPrefix, n%nodes), heartbeatBytes
+	if n%5 == 0 {
+		key, size = podKey(rand.Intn(r.pods)), podBytes
+	}
+	response, err := do(r.client, clientv3.OpTxn(
+		[]clientv3.Cmp{clientv3.Compare(clientv3.ModRevision(key), ">", -1)},
+		[]clientv3.Op{clientv3.OpPut(key, randomLetters(size))},
+		[]clientv3.Op{clientv3.OpGet(key)}))
+	if err == nil && !response.Txn().Succeeded {
+		return fmt.Errorf("the guard on %s failed", key)
+	}
+	return err
+}
+
+func (r registry) read(int) error {
+	key := podKey(rand.Intn(r.pods))
+	response, err := do(r.client, clientv3.OpGet(key))
+	if err != nil {
+		return err
+	}
+	if kvs := response.Get().Kvs; len(kvs) != 1 || len(kvs[0].Value) != podBytes {
+		return fmt.Errorf("%s is missing or has the wrong size", key)
+	}
+	return nil
+}
+
+func (r registry) listPods() error {
+	from, end, listed := podPrefix, clientv3.GetPrefixRangeEnd(podPrefix), 0
+	for listed <= r.pods {
+		response, err := do(r.client, clientv3.OpGet(from, clientv3.WithRange(end), clientv3.WithLimit(pageSize)))
+		if err != nil {
+			return err
+		}
+		page := response.Get()
+		listed += len(page.Kvs)
+		if !page.More || len(page.Kvs) == 0 {
+			break
+		}
+		from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
+	}
+	if listed != r.pods {
+		return fmt.Errorf("listed %d pods instead of %d", listed, r.pods)
+	}
+	return nil
+}
+
+// watchUntil watches the registry until the key is written. Each write is one event, so revisions must be consecutive.
+func watchUntil(client *clientv3.Client, key string) error {
+	var last int64
+	for response := range client.Watch(context.Background(), registryPrefix, clientv3.WithPrefix(), clientv3.WithPrevKV()) {
+		if err := response.Err(); err != nil {
+			return err
+		}
+		for _, event := range response.Events {
+			if last != 0 && event.Kv.ModRevision != last+1 {
+				return fmt.Errorf("a watch received revision %d after %d", event.Kv.ModRevision, last)
+			}
+			if string(event.Kv.Key) == key {
+				return nil
+			}
+			last = event.Kv.ModRevision
+		}
+	}
+	return errors.New("a watch closed early")
+}

@@ -1,0 +1,85 @@
+package io.metastore.bench.production;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.bench.CommandRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Replaces the Go driver with a script. {@code .ci/production} runs the real one. */
+@Timeout(60)
+class ProductionCommandTest {
+    @TempDir
+    private Path dir;
+
+    private Path script(String name, String body) throws IOException {
+        Path file = Files.writeString(dir.resolve(name), "#!/bin/sh\n" + body);
+        return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    /** The driver appends its arguments to {@code driver.calls}, and sets {@code n} to the number of the call. */
+    private CommandRun run(String driver, String... options) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of(
+                "production",
+                "--driver=" + script("driver", "echo \"$@\" >>\"$0.calls\"; n=$(grep -c . \"$0.calls\")\n" + driver),
+                "--etcd=" + script("etcd", ""),
+                "--metastore=" + script("metastore", ""),
+                "--work-dir=" + dir));
+        arguments.addAll(List.of(options));
+        return CommandRun.of(arguments);
+    }
+
+    @Test
+    void alternatesServersAndComparesMedians() throws IOException {
+        CommandRun run = run("echo update-p50-ms $n; echo idle-millicores NaN; echo restart-update-errors 0");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.err()).contains("round 2 metastore update-p50-ms 3.0", "round 2 etcd update-p50-ms 4.0");
+        assertThat(run.out())
+                .contains("| Update p50, ms | 4.00 (1.00..5.00) | 3.00 (2.00..6.00) | 0.75 |")
+                .contains("| CPU per member, idle, millicores | not measured | not measured | - |")
+                .contains("| Failed updates in a rolling restart | 0 | 0 | - |")
+                .doesNotContain("Read p99");
+    }
+
+    @Test
+    void failedRoundFailsTheCommandAndKeepsOtherFigures() throws IOException {
+        CommandRun run = run("[ $n = 1 ] && { echo 'load: no leader' >&2; exit 1; }; echo load-ms 700", "--rounds=1");
+
+        assertThat(run.exitCode()).isOne();
+        assertThat(run.out()).contains("round 1 etcd FAILED: load: no leader", "| not measured | 700 | - |");
+    }
+
+    @Test
+    void runsSelectedPhasesInOrderAfterLoadingTheirData() throws IOException {
+        run("", "--rounds=1", "--phases=failover,list", "--metastore-arg=--storage-engine=memory");
+
+        List<String> calls = Files.readAllLines(dir.resolve("driver.calls"));
+        assertThat(calls).hasSize(2).allMatch(call -> call.contains(" -phases=load,list,failover -divisor=1 "));
+        assertThat(calls.get(0)).endsWith("/etcd");
+        assertThat(calls.get(1)).endsWith("/metastore --storage-engine=memory");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--rounds=0, at least 1",
+        "--port=65535, 1 to 65530",
+        "--phases=warm, not [warm]",
+        "--no-etcd, cannot be combined"
+    })
+    void rejectsInvalidOptions(String option, String message) throws IOException {
+        CommandRun run = run("", option);
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains(message);
+    }
+}

@@ -1,7 +1,6 @@
 package io.metastore.server.backup;
 
 import io.metastore.server.files.FileTrees;
-import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import java.io.IOException;
@@ -14,7 +13,7 @@ public record ScratchEngine(Path directory, KvEngine engine) implements AutoClos
     public static ScratchEngine in(Path parent) throws IOException {
         Path directory = Files.createTempDirectory(parent, "metastore-replay-");
         try {
-            return new ScratchEngine(directory, RocksEngine.open(directory.resolve("state"), EngineConfig.DEFAULT));
+            return new ScratchEngine(directory, RocksEngine.open(directory.resolve("state"), OfflineBudget.engine()));
         } catch (RuntimeException failure) {
             FileTrees.delete(directory);
             throw failure;

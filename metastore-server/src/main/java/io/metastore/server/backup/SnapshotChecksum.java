@@ -1,10 +1,9 @@
 package io.metastore.server.backup;
 
+import io.metastore.server.backup.store.Location;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.io.InputStream;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
@@ -34,41 +33,40 @@ public final class SnapshotChecksum {
      * @throws IOException if there is no checksum, or it is another; the texts are etcdutl's
      */
     static void check(Path file, Progress progress) throws IOException {
-        Optional<String> mismatch = mismatch(file, progress);
+        Optional<String> mismatch = mismatch(Location.of(file), progress);
         if (mismatch.isPresent()) {
             throw new IOException(mismatch.get());
         }
     }
 
     /** Reads the whole file, and returns whether it has the right checksum. */
-    public static boolean matches(Path file, Progress progress) throws IOException {
+    public static boolean matches(Location file, Progress progress) throws IOException {
         return mismatch(file, progress).isEmpty();
     }
 
-    private static Optional<String> mismatch(Path file, Progress progress) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            long size = channel.size();
+    private static Optional<String> mismatch(Location file, Progress progress) throws IOException {
+        try (InputStream in = file.open(0)) {
+            long size = file.size();
             if (!isIn(size)) {
                 return Optional.of("snapshot missing hash but --skip-hash-check=false");
             }
             progress.begin("checking", size);
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+            byte[] buffer = new byte[READ_BYTES];
             long left = size - BYTES;
             while (left > 0) {
-                buffer.clear().limit((int) Math.min(left, READ_BYTES));
-                if (channel.read(buffer) < 0) {
+                int length = in.read(buffer, 0, (int) Math.min(left, READ_BYTES));
+                if (length < 0) {
                     throw new IOException("%s was truncated while being read".formatted(file));
                 }
-                digest.update(buffer.flip());
-                left -= buffer.limit();
+                digest.update(buffer, 0, length);
+                left -= length;
                 progress.at(size - left);
             }
-            ByteBuffer stored = ByteBuffer.allocate(BYTES);
-            while (stored.hasRemaining() && channel.read(stored) >= 0) {}
+            byte[] stored = in.readNBytes(BYTES);
             byte[] found = digest.digest();
-            if (!Arrays.equals(stored.array(), found)) {
-                return Optional.of("expected sha256 %s, got %s".formatted(text(stored.array()), text(found)));
+            if (!Arrays.equals(stored, found)) {
+                return Optional.of("expected sha256 %s, got %s".formatted(text(stored), text(found)));
             }
             return Optional.empty();
         } catch (NoSuchAlgorithmException everyJreHasIt) {

@@ -7,7 +7,6 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.replication.Applier;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.state.StateMachine;
@@ -44,12 +43,13 @@ final class StagedMember {
         long index = members.size();
         try (DataDirectory data = DataDirectory.open(staging)) {
             data.keepLogIn(walDir, identity.memberId());
-            try (KvEngine engine = RocksEngine.open(data.state(), EngineConfig.DEFAULT)) {
+            try (KvEngine engine = RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 progress.begin("restoring", file.totalBytes());
                 StateMachine.restore(engine, file, members, bumpRevision, index, TERM, progress::at);
                 RaftSeed.write(
                         data.raft(), voters, index, TERM, directory -> engine.checkpoint(Applier.stateIn(directory)));
             }
+            Origin.of(file, System.currentTimeMillis()).toMarker().write(Origin.fileIn(staging.resolve("member")));
             identity.write(data);
             if (walDir.isPresent()) {
                 relinkLog(data);

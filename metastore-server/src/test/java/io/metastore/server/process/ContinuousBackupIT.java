@@ -124,7 +124,7 @@ class ContinuousBackupIT {
 
         assertThat(backup("verify", shared(), separate))
                 .contains("All files are intact")
-                .doesNotContain("no chain has");
+                .doesNotContain("no chain has", "Timeline");
         List<Callable<Void>> restores = new Random()
                 .longs(2, recorded() + 1)
                 .distinct()
@@ -180,12 +180,18 @@ class ContinuousBackupIT {
                 .hasSize(1);
         Path data = directory.resolve("restored");
         backup("restore", shared(), "--to-revision=2", "--data-dir=" + data, "--bump-revision=100", "--mark-compacted");
-        try (MetaStoreServer restored =
-                MetaStoreServer.builder().name("default").dataDir(data).build().start()) {
+        try (MetaStoreServer restored = MetaStoreServer.builder()
+                .name("default")
+                .dataDir(data)
+                .option(Flag.BACKUP_DIR, shared().toString())
+                .build()
+                .start()) {
             RangeResponse range = range(channel(restored), 0);
             assertThat(range.getHeader().getRevision()).isEqualTo(102);
             assertThat(range.getKvsList()).extracting(KeyValue::getModRevision).containsExactly(2L);
+            awaitBackup(102, shared());
         }
+        assertThat(backup("verify", shared())).contains("Timeline 2 (current), from revision 2 of timeline 1");
     }
 
     @Test
@@ -327,7 +333,7 @@ class ContinuousBackupIT {
 
     private static boolean isWritingSnapshot(Path chain) throws IOException {
         try (Stream<Path> files = Files.list(chain)) {
-            return files.anyMatch(file -> file.toFile().getName().startsWith("partial-snapshot"));
+            return files.anyMatch(file -> file.toFile().getName().startsWith("partial-db"));
         }
     }
 

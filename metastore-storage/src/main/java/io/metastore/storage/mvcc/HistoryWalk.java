@@ -26,6 +26,7 @@ public final class HistoryWalk implements AutoCloseable {
     private static final int RECORDS_AT_ONCE = 1 << 14;
 
     private final EngineReader engine;
+    private final long firstRevision;
     private byte[] stored = new byte[4 << 10];
     private int storedLength;
     private @Nullable Cursor cursor;
@@ -42,7 +43,13 @@ public final class HistoryWalk implements AutoCloseable {
     private final byte[] keyOfTombstone = new byte[LONGEST_KEY_BYTES];
 
     public HistoryWalk(EngineReader engine) {
+        this(engine, 0);
+    }
+
+    /** Skips the changes before a revision. */
+    public HistoryWalk(EngineReader engine, long firstRevision) {
         this.engine = engine;
+        this.firstRevision = firstRevision;
     }
 
     /**
@@ -59,7 +66,7 @@ public final class HistoryWalk implements AutoCloseable {
         }
         Cursor open = cursor;
         if (open == null) {
-            open = engine.cursor(Bucket.REV, behind(), null);
+            open = engine.cursor(Bucket.REV, resumeKey(), null);
             cursor = open;
         }
         if (!open.next()) {
@@ -93,6 +100,15 @@ public final class HistoryWalk implements AutoCloseable {
         return key;
     }
 
+    /** The main revision of the current record. */
+    public long revision() {
+        return main;
+    }
+
+    public boolean isTombstone() {
+        return tombstone;
+    }
+
     /** An array that holds the marshaled KeyValue from {@link #keyValueStart} on, until the next record. */
     public byte[] stored() {
         return stored;
@@ -122,9 +138,9 @@ public final class HistoryWalk implements AutoCloseable {
         pause();
     }
 
-    private byte @Nullable [] behind() {
+    private byte[] resumeKey() {
         if (!begun) {
-            return null;
+            return History.key(firstRevision, 0);
         }
         byte[] key = History.key(main, sub);
         return Arrays.copyOf(key, key.length + 1);

@@ -2,7 +2,7 @@ package io.metastore.server.backup.continuous;
 
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.RestoreOptions;
-import io.metastore.server.backup.Sizes;
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.DataDirectory;
@@ -15,10 +15,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -32,18 +31,19 @@ public final class BackupCommand {
     private static final int EXIT_ERROR = 1;
     private static final int EXIT_BAD_ARGUMENTS = 128;
     private static final int DEFAULT_LIMIT = 20;
-    private static final String SPAN_ROW = "%-14s %-14s %-25s %-25s %-10s %-8s %s%n";
     private static final String DELETION_ROW = "%-14s %-25s %-10s %s%n";
 
     private final ParseResult options;
-    private final List<Path> directories;
+    private final List<Location> directories;
     private final PrintStream out;
     private final PrintStream err;
     private final Progress progress;
 
     private BackupCommand(ParseResult options, PrintStream out, PrintStream err) {
         this.options = options;
-        this.directories = options.matchedPositionalValue(0, List.of());
+        this.directories = options.matchedPositionalValue(0, List.<Path>of()).stream()
+                .map(path -> Location.of(path.toAbsolutePath().normalize()))
+                .toList();
         this.out = out;
         this.err = err;
         this.progress = Progress.onTerminal(err);
@@ -57,7 +57,7 @@ public final class BackupCommand {
                 BackupCommand command = new BackupCommand(options, out, err);
                 switch (options.commandSpec().name()) {
                     case "list" -> command.list(false);
-                    case "verify" -> command.verify();
+                    case "verify" -> command.list(true);
                     case "deletes" -> command.deletes();
                     case "export" -> command.export();
                     default -> command.restore();
@@ -80,55 +80,27 @@ public final class BackupCommand {
         }
     }
 
-    private Catalog list(boolean verify) throws IOException {
+    private void list(boolean verify) throws IOException {
         Catalog catalog = Catalog.read(directories, verify, progress);
-        out.printf(
-                Locale.ROOT,
-                SPAN_ROW,
-                "FROM REVISION",
-                "TO REVISION",
-                "FROM TIME",
-                "TO TIME",
-                "SNAPSHOTS",
-                "SIZE",
-                "CHAIN");
-        for (Span span : catalog.spans()) {
-            List<InSync> periods = span.periods();
-            out.printf(
-                    Locale.ROOT,
-                    SPAN_ROW,
-                    span.first().revision(),
-                    span.last().revision(),
-                    periods.isEmpty()
-                            ? "-"
-                            : Instant.ofEpochMilli(periods.get(0).from()),
-                    periods.isEmpty()
-                            ? "-"
-                            : Instant.ofEpochMilli(
-                                    periods.get(periods.size() - 1).until()),
-                    span.snapshots().size(),
-                    Sizes.human(span.bytes()),
-                    span.directory());
-        }
+        CatalogReport report = new CatalogReport(catalog, out);
+        report.printSpans();
         catalog.problems().forEach(this::warn);
         catalog.omissions().forEach(this::warn);
-        return catalog;
+        if (verify) {
+            report.printVerdict();
+        }
     }
 
-    private void verify() throws IOException {
-        Catalog catalog = list(true);
-        long last = catalog.spans().stream()
-                .mapToLong(span -> span.last().revision())
-                .max()
-                .orElseThrow(() -> new IOException("no revision is restorable"));
-        if (!catalog.problems().isEmpty()) {
-            throw new IOException("files are corrupt or missing; the last restorable revision is " + last);
+    private BackupReader reader() {
+        if (options.matchedOptionValue("--timeline", 1) < 1) {
+            throw badArguments("--timeline must be positive");
         }
-        Catalog.Gap gap = catalog.firstLoss().orElse(null);
-        if (gap != null) {
-            throw new IOException(gap.describe() + "; the last restorable revision before them is " + gap.before());
-        }
-        out.println("All files are intact; the last restorable revision is " + last);
+        return new BackupReader(
+                directories, options.matchedOptionValue("--timeline", History.CURRENT), progress, this::warn);
+    }
+
+    private Path tempDir() {
+        return options.matchedOptionValue("--temp-dir", Path.of(System.getProperty("java.io.tmpdir")));
     }
 
     private void deletes() throws IOException {
@@ -136,19 +108,13 @@ public final class BackupCommand {
         if (limit < 1) {
             throw badArguments("--limit must be positive");
         }
-        DeleteSearch search = new DeleteSearch(
-                options.matchedOptionValue("--prefix", ""),
-                options.hasMatchedOption("--since") ? time("--since") : 0,
-                limit);
-        Catalog catalog = Catalog.read(directories, true, progress);
-        catalog.problems().forEach(this::warn);
-        catalog.omissions().forEach(this::warn);
-        for (Span span : catalog.spans()) {
-            search.search(
-                    span,
-                    options.matchedOptionValue("--temp-dir", Path.of(System.getProperty("java.io.tmpdir"))),
-                    progress);
-        }
+        long since = options.hasMatchedOption("--since") ? time("--since") : 0;
+        DeleteSearch search = reader().read(history -> {
+            DeleteSearch attempt = new DeleteSearch(options.matchedOptionValue("--prefix", ""), since, limit);
+            attempt.search(history, tempDir(), progress);
+            history.catalog().omissions().forEach(this::warn);
+            return attempt;
+        });
         out.printf(Locale.ROOT, DELETION_ROW, "REVISION", "TIME", "DELETED", "FIRST KEY");
         search.found()
                 .forEach((deletion, millis) -> out.printf(
@@ -158,10 +124,14 @@ public final class BackupCommand {
                         Instant.ofEpochMilli(millis),
                         deletion.keys(),
                         deletion.firstKey()));
+        if (search.omitted() > 0) {
+            warn("showing the largest " + limit + " of " + (limit + search.omitted())
+                    + " revisions that deleted keys; raise --limit, or narrow with --prefix or --since");
+        }
     }
 
     private void export() throws IOException {
-        Target target = target();
+        Export export = new Export(reader(), target());
         Path file = options.matchedOption("--output").getValue();
         if (!Files.isDirectory(file.resolveSibling("."))) {
             throw new IOException("the directory of " + file + " does not exist");
@@ -169,46 +139,49 @@ public final class BackupCommand {
         if (Files.exists(file)) {
             throw new IOException(file + " already exists");
         }
-        export(target, file);
+        export(export, file);
         out.println("Snapshot saved at " + file);
     }
 
-    private void export(Target target, Path file) throws IOException {
-        Target.Point point = new Export(directories, target, progress, this::warn).to(file);
+    private void export(Export export, Path file) throws IOException {
+        Target.Point point = export.to(file);
         out.println(
                 "Rebuilt revision " + point.revision() + " from " + point.span().directory());
     }
 
     private void restore() throws IOException, ConfigException, StartException {
-        Target target = target();
+        Export export = new Export(reader(), target());
         Path dataDir = RestoreOptions.restore(options, progress, staging -> {
             Path file = staging.resolve("snapshot.db");
-            export(target, file);
+            export(export, file);
             return file;
         });
         out.println("Restored into " + dataDir);
     }
 
-    private Target target() {
-        if (options.hasMatchedOption("--to-revision") == options.hasMatchedOption("--to-time")) {
-            throw badArguments("exactly one of --to-revision and --to-time is required");
+    private Optional<Target> target() {
+        if (options.hasMatchedOption("--to-revision") && options.hasMatchedOption("--to-time")) {
+            throw badArguments("pass only one of --to-revision and --to-time");
         }
         if (options.hasMatchedOption("--to-time")) {
-            return new Target.AtTime(time("--to-time"));
+            return Optional.of(new Target.AtTime(time("--to-time")));
+        }
+        if (!options.hasMatchedOption("--to-revision")) {
+            return Optional.empty();
         }
         long revision = options.matchedOptionValue("--to-revision", 0L);
         if (revision < 1) {
             throw badArguments("--to-revision must be positive");
         }
-        return new Target.AtRevision(revision);
+        return Optional.of(new Target.AtRevision(revision));
     }
 
     private long time(String option) {
         String text = options.matchedOptionValue(option, "");
         try {
-            return OffsetDateTime.parse(text).toInstant().toEpochMilli();
-        } catch (DateTimeParseException | ArithmeticException invalid) {
-            throw badArguments(option + ": expected a time with a zone, such as 2026-01-31T09:30:00Z, found " + text);
+            return TimeArgument.parse(text, Instant.now()).toEpochMilli();
+        } catch (IllegalArgumentException | ArithmeticException invalid) {
+            throw badArguments(option + ": " + invalid.getMessage());
         }
     }
 
@@ -222,9 +195,10 @@ public final class BackupCommand {
 
     private static CommandSpec spec() {
         CommandSpec deletes = command("Lists the revisions that deleted the most keys.")
+                .addOption(timeline())
                 .addOption(option("--prefix", String.class, "<prefix>", "Count only keys with this prefix.")
                         .build())
-                .addOption(option("--since", String.class, "<time>", "Search from this RFC 3339 time on.")
+                .addOption(option("--since", String.class, "<time>", "Search from this time on, such as '2h ago'.")
                         .build())
                 .addOption(option(
                                 "--limit",
@@ -234,7 +208,7 @@ public final class BackupCommand {
                         .build())
                 .addOption(option("--temp-dir", Path.class, "<dir>", "Directory for a temporary copy of the store.")
                         .build());
-        CommandSpec export = withTarget(command("Saves a revision or time as a snapshot file."))
+        CommandSpec export = withTarget(command("Saves the latest state, a revision or a time as a snapshot file."))
                 .addOption(option("--output", Path.class, "<file>", "The new file.")
                         .required(true)
                         .build());
@@ -247,8 +221,10 @@ public final class BackupCommand {
                 .addSubcommand("export", export)
                 .addSubcommand(
                         "restore",
-                        RestoreOptions.addTo(withTarget(
-                                command("Restores a revision or time into a new member's data directory."))));
+                        RestoreOptions.addTo(
+                                withTarget(
+                                        command(
+                                                "Restores the latest state, a revision or a time into a new member's data directory."))));
     }
 
     private static CommandSpec command(String description) {
@@ -267,11 +243,17 @@ public final class BackupCommand {
     }
 
     private static CommandSpec withTarget(CommandSpec spec) {
-        return spec.addOption(option("--to-revision", Long.class, "<n>", "The last revision to include.")
+        return spec.addOption(timeline())
+                .addOption(option("--to-revision", Long.class, "<n>", "The last revision to include.")
                         .build())
                 .addOption(
-                        option("--to-time", String.class, "<time>", "An RFC 3339 time, such as 2026-01-31T09:30:00Z.")
+                        option("--to-time", String.class, "<time>", "A time such as 2026-01-31T09:30:00Z or '10m ago'.")
                                 .build());
+    }
+
+    private static OptionSpec timeline() {
+        return option("--timeline", Integer.class, "<n>", "A timeline from 'backup list'; default is the current one.")
+                .build();
     }
 
     private static OptionSpec.Builder option(String name, Class<?> type, String label, String description) {

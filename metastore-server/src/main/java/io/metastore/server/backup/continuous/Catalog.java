@@ -1,63 +1,133 @@
 package io.metastore.server.backup.continuous;
 
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Marker;
+import io.metastore.server.backup.store.StoreUnavailableException;
+import io.metastore.server.data.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
-/** The chains in a set of backup, member or chain directories. */
-record Catalog(List<Chain> chains) {
+/** The chains and timelines in a set of backup, member or chain directories. */
+final class Catalog {
     private static final int CHAIN_DEPTH = 2;
 
-    /** Several histories may have the target. */
-    static final class AmbiguousException extends IOException {
-        private static final long serialVersionUID = 1;
+    private final List<Chain> chains = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private final Set<Location> found = new TreeSet<>(Comparator.comparing(Location::toString));
+    /** The chains that members name as their newest, with the time at which they did. */
+    private final Map<Location, Long> expected = new LinkedHashMap<>();
 
-        AmbiguousException(String message) {
-            super(message);
-        }
-    }
+    private List<Timeline> timelines = List.of();
+    private long lostMillis;
+
+    private Catalog() {}
 
     /** @param verify whether to read all files and leave out the corrupt ones */
-    static Catalog read(List<Path> directories, boolean verify, Progress progress) throws IOException {
-        Set<Path> found = new TreeSet<>();
-        for (Path directory : directories) {
-            if (!Files.isDirectory(directory)) {
+    static Catalog read(List<Location> directories, boolean verify, Progress progress) throws IOException {
+        Catalog catalog = new Catalog();
+        for (Location directory : directories) {
+            if (!directory.localPath().map(Files::isDirectory).orElse(true)) {
                 throw new IOException(directory + " is not a directory");
             }
-            find(directory.toAbsolutePath().normalize(), CHAIN_DEPTH, found);
+            catalog.find(directory, CHAIN_DEPTH);
         }
-        if (found.isEmpty()) {
+        if (catalog.found.isEmpty()) {
             throw new IOException("no backup in " + directories);
         }
-        List<Chain> chains = new ArrayList<>();
-        for (Path directory : found) {
-            chains.add(Chain.read(directory, verify, verify ? progress : Progress.none()));
-        }
-        return new Catalog(chains);
+        catalog.readChains(verify, progress);
+        return catalog;
     }
 
-    private static void find(Path directory, int depth, Set<Path> found) throws IOException {
-        for (Path file : Chain.list(directory)) {
-            if (Chain.isIncrement(file)) {
+    private void find(Location directory, int depth) throws IOException {
+        Location.Listing listing = directory.list();
+        for (Location file : listing.files()) {
+            if (Increment.matches(file) || file.name().equals(Chain.HEAD)) {
                 found.add(directory);
-            } else if (depth > 0 && Files.isDirectory(file) && !file.endsWith("lost+found")) {
-                find(file, depth - 1, found);
+                break;
+            }
+            if (file.name().equals(MemberDirectory.LATEST_CHAIN)) {
+                expect(file);
+                listing = directory.list(); // the member may have just added that chain
+            }
+        }
+        for (Location child : listing.directories()) {
+            if (depth > 0 && !child.name().equals("lost+found")) {
+                find(child, depth - 1);
             }
         }
     }
 
-    List<Span> spans() {
-        return chains.stream().flatMap(chain -> chain.spans().stream()).toList();
+    private void expect(Location file) throws IOException {
+        try {
+            Marker marker = Marker.read(file).orElse(null);
+            if (marker != null) {
+                long millis = marker.get("time");
+                expected.put(file.parent().resolve(MemberDirectory.chainName(Instant.ofEpochMilli(millis))), millis);
+            }
+        } catch (IOException failure) {
+            StoreUnavailableException.propagate(failure);
+            problems.add(file + ": " + DataDirectory.reasonOf(failure));
+        }
+    }
+
+    private void readChains(boolean verify, Progress progress) throws IOException {
+        for (Location directory : found) {
+            Chain chain = Chain.read(directory, verify, progress);
+            chains.add(chain);
+            problems.addAll(chain.problems());
+            if (chain.ranges().isEmpty()) {
+                lostMillis = Math.max(lostMillis, chain.writtenMillis());
+            }
+            if (chain.hasSnapshot()) {
+                expected.keySet()
+                        .removeIf(named -> named.parent().equals(directory.parent())
+                                && named.name().compareTo(directory.name()) <= 0);
+            }
+        }
+        expected.forEach((directory, millis) -> {
+            problems.add(directory + ", the member's newest chain, is missing or has no intact snapshot");
+            lostMillis = Math.max(lostMillis, millis);
+        });
+        timelines = Timeline.group(chains);
+    }
+
+    List<Timeline> timelines() {
+        return timelines;
+    }
+
+    int numberOf(Timeline timeline) {
+        return timelines.indexOf(timeline) + 1;
+    }
+
+    /** The timelines that no other has replaced. Normally there is one. */
+    List<Timeline> current() {
+        return timelines.stream()
+                .filter(timeline -> timelines.stream().noneMatch(other -> other.replaces(timeline)))
+                .toList();
+    }
+
+    Optional<Timeline> parentOf(Timeline timeline) throws IOException {
+        return timeline.parentAmong(timelines.subList(0, timelines.indexOf(timeline)));
+    }
+
+    /** Whether a chain was written after the time, and is lost. */
+    boolean hasLostChainAfter(long millis) {
+        return lostMillis > millis;
+    }
+
+    /** Describes the corrupt and missing files. */
+    List<String> problems() {
+        return problems;
     }
 
     /** Describes the history that was never backed up in full, for example because the directory was unavailable. */
@@ -66,109 +136,7 @@ record Catalog(List<Chain> chains) {
         chains.stream()
                 .filter(chain -> chain.spans().isEmpty())
                 .forEach(chain -> omissions.add(chain.directory() + " has no usable snapshot"));
-        gaps().forEach(gap -> omissions.add(gap.describe()));
+        timelines.forEach(timeline -> timeline.gaps().forEach(gap -> omissions.add(gap.describe())));
         return omissions;
-    }
-
-    /** The revisions between two restorable ones. */
-    record Gap(long before, long after) {
-        String describe() {
-            return "no chain has revisions " + (before + 1) + " to " + (after - 1);
-        }
-    }
-
-    /** The first gap inside one member's backup. Other gaps follow from a revision bump or a replaced member. */
-    Optional<Gap> firstLoss() {
-        return gaps().stream()
-                .filter(gap -> !Collections.disjoint(
-                        membersWith(span -> span.last().revision() <= gap.before()),
-                        membersWith(span -> span.first().revision() >= gap.after())))
-                .findFirst();
-    }
-
-    private Set<Path> membersWith(Predicate<Span> test) {
-        return spans().stream()
-                .filter(test)
-                .map(span -> span.directory().resolveSibling("."))
-                .collect(Collectors.toSet());
-    }
-
-    private List<Gap> gaps() {
-        List<Gap> gaps = new ArrayList<>();
-        long covered = 0;
-        for (Span span : spans().stream()
-                .sorted(Comparator.comparingLong(each -> each.first().revision()))
-                .toList()) {
-            if (covered > 0 && span.first().revision() > covered + 1) {
-                gaps.add(new Gap(covered, span.first().revision()));
-            }
-            covered = Math.max(covered, span.last().revision());
-        }
-        return gaps;
-    }
-
-    List<String> problems() {
-        return chains.stream().flatMap(chain -> chain.problems().stream()).toList();
-    }
-
-    /**
-     * Chooses the span that gets closest to the target.
-     *
-     * @throws IOException if no span has the target, or if those that do may hold different histories
-     */
-    Target.Point locate(Target target) throws IOException {
-        List<Target.Point> points = new ArrayList<>();
-        for (Span span : spans()) {
-            target.locate(span).ifPresent(points::add);
-        }
-        if (points.isEmpty()) {
-            throw new IOException(target.describe() + " is not restorable; " + nearest(target));
-        }
-        points.sort(Comparator.comparingLong(
-                        (Target.Point point) -> point.position().index())
-                .thenComparingLong(point -> point.span().last().index()));
-        for (int i = 0; i < points.size() - 1; i++) {
-            if (!leadsToAny(points.get(i), points.subList(i + 1, points.size()))) {
-                throw new AmbiguousException(
-                        target.describe() + " is in backups that may be of different clusters; pass only one of:"
-                                + points.stream()
-                                        .map(point -> "\n  " + point.span().directory())
-                                        .sorted()
-                                        .collect(Collectors.joining()));
-            }
-        }
-        return points.get(points.size() - 1);
-    }
-
-    private static boolean leadsToAny(Target.Point point, List<Target.Point> later) throws IOException {
-        Position last = point.position();
-        if (last.revision() < point.revision()) {
-            last = point.span().after(last); // the revision is inside this entry
-        }
-        for (Target.Point other : later) {
-            if (other.span().clusterId() == point.span().clusterId()
-                    && other.span().passesThrough(last)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private String nearest(Target target) throws IOException {
-        long before = 0;
-        long after = Long.MAX_VALUE;
-        for (Span span : spans()) {
-            if (target.includes(span.first())) {
-                before = Math.max(before, span.lastWhile(target::includes).revision());
-            } else {
-                after = Math.min(after, span.first().revision());
-            }
-        }
-        if (before > 0) {
-            return "the last restorable revision before it is " + before;
-        }
-        return after == Long.MAX_VALUE
-                ? "no chain has an intact snapshot"
-                : "the first restorable revision is " + after;
     }
 }

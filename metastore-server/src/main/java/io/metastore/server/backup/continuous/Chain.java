@@ -1,33 +1,134 @@
 package io.metastore.server.backup.continuous;
 
+import io.metastore.server.backup.Origin;
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Marker;
+import io.metastore.server.backup.store.StoreUnavailableException;
 import io.metastore.server.data.DataDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Map;
+import java.util.Optional;
 
-/**
- * The contents of a chain directory.
- *
- * @param spans its restorable parts; more than one only if files are corrupt or missing
- */
-record Chain(Path directory, List<Span> spans, List<String> problems) {
+/** The contents of a chain directory. */
+final class Chain {
+    /** Names the newest increment. It sorts first, so that a copy of a live backup reads it before the increments. */
+    static final String HEAD = "00-head";
+    /** Holds the member's {@link Origin}. A chain that has it must have a head. */
+    static final String ORIGIN = "00-origin";
 
-    /** Reads little more than names and footers. */
-    static Chain read(Path directory) throws IOException {
+    private final Location directory;
+    private final List<String> problems = new ArrayList<>();
+    private final List<FullSnapshot> snapshots = new ArrayList<>();
+    private final List<LogRange> ranges = new ArrayList<>();
+    private final List<Span> spans = new ArrayList<>();
+    private Optional<Origin> origin = Optional.empty();
+    private long headSequence;
+    private long writtenRevision;
+    private long writtenMillis;
+    private long confirmedUntil;
+
+    private Chain(Location directory) {
+        this.directory = directory;
+    }
+
+    /** Reads little more than the names. */
+    static Chain read(Location directory) throws IOException {
         return read(directory, false, Progress.none());
     }
 
     /** @param verify whether to read all files and leave out the corrupt ones */
-    static Chain read(Path directory, boolean verify, Progress progress) throws IOException {
-        List<String> problems = new ArrayList<>();
-        List<FullSnapshot> snapshots = new ArrayList<>();
-        List<Increment> increments = new ArrayList<>();
-        List<Path> files = list(directory);
+    static Chain read(Location directory, boolean verify, Progress progress) throws IOException {
+        Chain chain = new Chain(directory);
+        chain.readMarkers(); // before the listing, because the member may be adding files
+        List<Location> files = directory.list().files();
+        chain.readSnapshots(files, verify, progress);
+        chain.readIncrements(files, verify, progress);
+        return chain;
+    }
+
+    static void writeHead(Increment newest) throws IOException {
+        new Marker(Map.of(
+                        "sequence",
+                        newest.sequence(),
+                        "revision",
+                        newest.end().revision(),
+                        "time",
+                        newest.end().millis()))
+                .write(newest.file().parent().resolve(HEAD));
+    }
+
+    Location directory() {
+        return directory;
+    }
+
+    /** More than one only if files are corrupt or missing. */
+    List<LogRange> ranges() {
+        return ranges;
+    }
+
+    /** The ranges that have a snapshot. */
+    List<Span> spans() {
+        return spans;
+    }
+
+    List<String> problems() {
+        return problems;
+    }
+
+    Optional<Origin> origin() {
+        return origin;
+    }
+
+    /** The last revision that the member is known to have written here, restorable or not. */
+    long writtenRevision() {
+        return writtenRevision;
+    }
+
+    /** The time in the head, or 0. */
+    long writtenMillis() {
+        return writtenMillis;
+    }
+
+    long confirmedUntil() {
+        return confirmedUntil;
+    }
+
+    boolean hasSnapshot() {
+        return !snapshots.isEmpty();
+    }
+
+    long lastIndex() {
+        return spans.stream().mapToLong(span -> span.last().index()).max().orElse(0);
+    }
+
+    private void readMarkers() throws IOException {
+        boolean needsHead = true;
+        try {
+            Optional<Marker> marker = Marker.read(directory.resolve(ORIGIN));
+            needsHead = marker.isPresent();
+            origin = marker.isPresent() ? Origin.of(marker.get()) : Optional.empty();
+        } catch (IOException failure) {
+            report(directory.resolve(ORIGIN), failure);
+        }
+        try {
+            Marker head = Marker.read(directory.resolve(HEAD)).orElse(null);
+            if (head != null) {
+                headSequence = head.get("sequence");
+                writtenRevision = head.get("revision");
+                writtenMillis = head.get("time");
+            } else if (needsHead) {
+                problems.add(directory.resolve(HEAD) + " is missing, so the newest increments may be missing too");
+            }
+        } catch (IOException failure) {
+            report(directory.resolve(HEAD), failure);
+        }
+    }
+
+    private void readSnapshots(List<Location> files, boolean verify, Progress progress) throws IOException {
         for (FullSnapshot snapshot :
                 files.stream().flatMap(file -> FullSnapshot.of(file).stream()).toList()) {
             try {
@@ -36,87 +137,128 @@ record Chain(Path directory, List<Span> spans, List<String> problems) {
                 }
                 snapshots.add(snapshot);
             } catch (IOException failure) {
-                report(snapshot.file(), failure, problems);
+                report(snapshot.file(), failure);
             }
         }
-        List<Path> incrementFiles = files.stream().filter(Chain::isIncrement).toList();
-        progress.begin("checking", verify ? bytes(incrementFiles.stream()) : 0);
-        long checked = 0;
-        for (Path file : incrementFiles) {
-            try {
-                Increment increment = Increment.open(file);
-                if (verify || snapshots.stream().anyMatch(snapshot -> contains(increment, increment, snapshot))) {
-                    increment.verify();
-                    checked += increment.bodyBytes();
-                    progress.at(checked);
-                }
-                increments.add(increment);
-            } catch (IOException failure) {
-                report(file, failure, problems);
-            }
-        }
-        progress.end();
-        return new Chain(directory, spans(directory, snapshots, increments, problems), problems);
     }
 
-    private static List<Span> spans(
-            Path directory, List<FullSnapshot> snapshots, List<Increment> increments, List<String> problems)
-            throws IOException {
-        if (!snapshots.isEmpty()
-                && !increments.isEmpty()
-                && snapshots.get(0).index() < increments.get(0).start().index()) {
-            problems.add("gap before " + increments.get(0).file());
+    private void readIncrements(List<Location> files, boolean verify, Progress progress) throws IOException {
+        List<Increment> increments =
+                files.stream().filter(Increment::matches).map(Increment::new).toList();
+        long newest =
+                increments.isEmpty() ? 0 : increments.get(increments.size() - 1).sequence();
+        if (newest < headSequence) {
+            problems.add(directory + " lacks its newest increments, up to " + Increment.name(headSequence)
+                    + " with revision " + writtenRevision);
         }
-        List<Span> spans = new ArrayList<>();
-        int from = 0;
-        for (int to = 1; to <= increments.size(); to++) {
-            Increment first = increments.get(from);
-            Increment last = increments.get(to - 1);
-            if (to < increments.size()) {
-                if (increments.get(to).start().equals(last.end())) {
-                    continue;
-                }
-                problems.add("gap after " + last.file() + ", which ends at revision "
-                        + last.end().revision());
-            }
-            List<FullSnapshot> bases = snapshots.stream()
-                    .filter(snapshot -> contains(first, last, snapshot))
-                    .toList();
-            if (!bases.isEmpty()) {
-                spans.add(new Span(directory, bases, increments.subList(from, to)));
-            }
-            from = to;
+        if (verify) {
+            verifyAll(increments, progress);
         }
-        return spans;
+        do {
+            increments = withoutFailed(increments);
+        } while (!trySplit(increments, verify));
+        reportGaps();
     }
 
-    private static boolean contains(Increment first, Increment last, FullSnapshot snapshot) {
-        return first.start().index() <= snapshot.index()
-                && snapshot.index() <= last.end().index();
+    private static void verifyAll(List<Increment> increments, Progress progress) throws IOException {
+        try (ReadAhead reads = new ReadAhead(increments, "checking", progress)) {
+            for (Increment increment : increments) {
+                try {
+                    reads.next();
+                } catch (IOException failure) {
+                    requireCorruption(List.of(increment), failure);
+                }
+            }
+        }
+    }
+
+    private List<Increment> withoutFailed(List<Increment> increments) throws IOException {
+        List<Increment> intact = new ArrayList<>();
+        for (Increment increment : increments) {
+            if (increment.failure().isPresent()) {
+                report(increment.file(), increment.failure().get());
+            } else {
+                intact.add(increment);
+            }
+        }
+        return intact;
+    }
+
+    /** Splits the increments at gaps. Returns false if that reveals a corrupt one. */
+    private boolean trySplit(List<Increment> increments, boolean compareFooters) throws IOException {
+        ranges.clear();
+        spans.clear();
+        try {
+            int from = 0;
+            for (int to = 1; to <= increments.size(); to++) {
+                Increment last = increments.get(to - 1);
+                if (to == increments.size() || !follows(increments.get(to), last, compareFooters)) {
+                    add(LogRange.of(increments.subList(from, to)));
+                    from = to;
+                }
+            }
+            return true;
+        } catch (IOException failure) {
+            requireCorruption(increments, failure);
+            return false;
+        }
+    }
+
+    /** A missing empty increment leaves no gap. */
+    private static boolean follows(Increment next, Increment previous, boolean compareFooters) throws IOException {
+        return (!compareFooters && next.sequence() == previous.sequence() + 1)
+                || next.start().equals(previous.end());
+    }
+
+    private static void requireCorruption(List<Increment> increments, IOException failure) throws IOException {
+        StoreUnavailableException.propagate(failure);
+        if (increments.stream().allMatch(increment -> increment.failure().isEmpty())) {
+            throw failure;
+        }
+    }
+
+    private void add(LogRange range) throws IOException {
+        ranges.add(range);
+        writtenRevision = Math.max(writtenRevision, range.end().revision());
+        confirmedUntil = Math.max(confirmedUntil, range.confirmedUntil());
+        List<FullSnapshot> bases = snapshots.stream()
+                .filter(snapshot -> range.contains(snapshot.index()))
+                .toList();
+        if (!bases.isEmpty()) {
+            spans.add(Span.of(directory, bases, range));
+        }
+    }
+
+    private void reportGaps() {
+        if (hasSnapshot()
+                && !ranges.isEmpty()
+                && snapshots.get(0).index() < ranges.get(0).start().index()) {
+            problems.add("gap before " + ranges.get(0).increments().get(0).file());
+        }
+        for (int i = 0; i < ranges.size() - 1; i++) {
+            LogRange range = ranges.get(i);
+            problems.add("gap after " + range.increments().get(range.increments().size() - 1).file() + ", which ends at revision "
+                    + range.end().revision());
+        }
     }
 
     /** Retention may delete a file after it was listed. If the file was needed, the gap is reported. */
-    private static void report(Path file, IOException failure, List<String> problems) {
+    private void report(Location file, IOException failure) throws IOException {
+        StoreUnavailableException.propagate(failure);
         if (!(failure instanceof NoSuchFileException)) {
             problems.add(file + ": " + DataDirectory.reasonOf(failure));
         }
     }
 
-    long lastIndex() {
-        return spans.stream().mapToLong(span -> span.last().index()).max().orElse(0);
-    }
-
-    static long bytes(Stream<Path> files) {
-        return files.mapToLong(file -> file.toFile().length()).sum();
-    }
-
-    static boolean isIncrement(Path file) {
-        return Increment.NAME.matcher(String.valueOf(file.getFileName())).matches();
-    }
-
-    static List<Path> list(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
+    static long bytes(List<Location> files) throws IOException {
+        long bytes = 0;
+        for (Location file : files) {
+            try {
+                bytes += file.size();
+            } catch (NoSuchFileException deleted) {
+                // Retention deleted it after the listing.
+            }
         }
+        return bytes;
     }
 }

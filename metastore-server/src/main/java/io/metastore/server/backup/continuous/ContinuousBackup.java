@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.SpaceGuard;
@@ -27,6 +28,7 @@ public final class ContinuousBackup implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final BackupConfig config;
+    private final MemberDirectory directory;
     private final EntryBuffer buffer;
     private final SyncMonitor sync;
     private final IncrementLoop increments;
@@ -43,7 +45,7 @@ public final class ContinuousBackup implements AutoCloseable {
         SpaceGuard disks = SpaceGuard.of(
                 config.dataDir(), config.walDir().filter(Files::exists).orElse(config.dataDir()));
         MemberDirectory directory = new MemberDirectory(
-                backup.directory(), config.name(), config.dataDir().resolve("member"), disks);
+                Location.of(backup.directory()), config.name(), config.dataDir().resolve("member"), disks);
         long bufferBytes = MemoryBudget.of(config).proposalBytes();
         return new ContinuousBackup(backup, directory, state, clusterId, bufferBytes, threads, InstantSource.system());
     }
@@ -57,6 +59,7 @@ public final class ContinuousBackup implements AutoCloseable {
             ThreadFactory threads,
             InstantSource clock) {
         this.config = config;
+        this.directory = directory;
         buffer = new EntryBuffer(state, clock, bufferBytes);
         sync = new SyncMonitor(clock);
         increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock);
@@ -100,7 +103,7 @@ public final class ContinuousBackup implements AutoCloseable {
         snapshots.releaseIfStalled(STALL);
         if (age().compareTo(STALL.plus(config.interval())) > 0 && System.nanoTime() - warnedNanos > STALL.toNanos()) {
             warnedNanos = System.nanoTime();
-            LOG.warn("backup is behind dir={} ageSeconds={}", config.directory(), age().toSeconds());
+            LOG.warn("backup is behind dir={} ageSeconds={}", directory.path(), age().toSeconds());
         }
     }
 
@@ -112,7 +115,7 @@ public final class ContinuousBackup implements AutoCloseable {
         snapshots.stop();
         Uninterruptibles.joinUninterruptibly(snapshotThread, CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         if (incrementThread.isAlive() || snapshotThread.isAlive()) {
-            LOG.warn("stopping before the backup is complete dir={}", config.directory());
+            LOG.warn("stopping before the backup is complete dir={}", directory.path());
         }
         snapshots.releaseIfStalled(Duration.ZERO);
     }

@@ -2,18 +2,15 @@ package io.metastore.server.backup.continuous;
 
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.ScratchEngine;
-import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.Key;
-import io.metastore.storage.watch.ChangeListener;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the revisions that deleted the most keys. It replays the backup, because a request does not show its effect. */
 final class DeleteSearch {
@@ -29,56 +26,81 @@ final class DeleteSearch {
     private final int limit;
     private final TreeMap<Deletion, Long> found = new TreeMap<>(LARGEST_FIRST);
 
+    private @Nullable Deletion current;
+    private long currentMillis;
+    private long omitted;
+
     DeleteSearch(String prefix, long sinceMillis, int limit) {
         this.prefix = prefix.getBytes(StandardCharsets.UTF_8);
         this.sinceMillis = sinceMillis;
         this.limit = limit;
     }
 
-    /** The deletions, largest and then newest first, each with the earliest time at which a member applied it. */
+    /** The deletions, largest and then newest first, each with the time at which a member applied it. */
     Map<Deletion, Long> found() {
         return found;
     }
 
-    void search(Span span, Path scratchParent, Progress progress) throws IOException {
-        if (span.last().millis() < sinceMillis) {
-            return;
-        }
-        Position from = span.lastWhile(each -> each.index() <= span.first().index() || each.millis() < sinceMillis);
-        try (ScratchEngine scratch = ScratchEngine.in(scratchParent);
-                Replay replay = new Replay(span, span.baseOf(from), scratch.engine(), progress)) {
-            replay.state().addListener(new ChangeListener() {
-                @Override
-                public void published(long revision, List<Change> changes) {
-                    if (replay.position().index() > from.index()) {
-                        count(changes, replay.position().millis());
-                    }
+    /** The number of deleting revisions that the limit left out. */
+    long omitted() {
+        return omitted;
+    }
+
+    /** Replays each revision once, however many members have it. */
+    void search(History history, Path scratchParent, Progress progress) throws IOException {
+        for (History.Part part : history.parts()) {
+            long searched = 0;
+            for (Span span : part.timeline().spans().stream()
+                    .sorted(Comparator.comparingLong(each -> each.first().index()))
+                    .toList()) {
+                long skipped = searched;
+                Position from = span.log()
+                        .lastWhile(each -> each.index() <= span.first().index()
+                                || each.revision() <= skipped
+                                || each.millis() < sinceMillis);
+                long last = Math.min(part.lastRevision(), span.last().revision());
+                if (Math.max(searched, from.revision()) < last) {
+                    search(span, from, last, scratchParent, progress);
+                    searched = last;
                 }
-
-                @Override
-                public void compacted(long compactRevision) {}
-
-                @Override
-                public void reset() {}
-            });
-            replay.runTo(new Target.Point(span, span.last(), span.last().revision(), false));
+            }
         }
     }
 
-    private void count(List<Change> changes, long millis) {
-        changes.stream()
-                .filter(change -> change.tombstone() && hasPrefix(change.key()))
-                .collect(Collectors.groupingBy(change -> change.revision().main()))
-                .forEach((revision, deleted) -> {
-                    found.merge(
-                            new Deletion(
-                                    revision, deleted.size(), deleted.get(0).key()),
-                            millis,
-                            Math::min);
-                    if (found.size() > limit) {
-                        found.pollLastEntry();
-                    }
-                });
+    private void search(Span span, Position from, long last, Path scratchParent, Progress progress) throws IOException {
+        try (ScratchEngine scratch = ScratchEngine.in(scratchParent);
+                Replay replay = new Replay(span, from, scratch, progress)) {
+            replay.visitChanges(from.revision() + 1, last, (revision, deleted, change) -> {
+                if (deleted) {
+                    count(revision, Key.of(change.getKey()), replay.position().millis());
+                }
+            });
+            endRevision();
+        }
+    }
+
+    private void count(long revision, Key key, long millis) {
+        if (!hasPrefix(key)) {
+            return;
+        }
+        if (current != null && current.revision() == revision) {
+            current = new Deletion(revision, current.keys() + 1, current.firstKey());
+        } else {
+            endRevision();
+            current = new Deletion(revision, 1, key);
+            currentMillis = millis;
+        }
+    }
+
+    private void endRevision() {
+        if (current != null) {
+            found.put(current, currentMillis);
+            current = null;
+        }
+        if (found.size() > limit) {
+            found.pollLastEntry();
+            omitted++;
+        }
     }
 
     private boolean hasPrefix(Key key) {

@@ -2,45 +2,31 @@ package io.metastore.server.backup.continuous;
 
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.ScratchEngine;
+import io.metastore.server.backup.store.Location;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.function.Consumer;
+import java.util.Optional;
 
-/** Writes a point of a backup as a snapshot file. */
-record Export(List<Path> directories, Target target, Progress progress, Consumer<String> warnings) {
+/**
+ * Writes a point of a backup as a snapshot file.
+ *
+ * @param target empty for the latest state
+ */
+record Export(BackupReader backup, Optional<Target> target) {
 
     /** Uses the file's directory for temporary data. */
     Target.Point to(Path file) throws IOException {
-        Catalog catalog = Catalog.read(directories, false, progress);
-        try {
-            Target.Point point = write(catalog.locate(target), file);
-            catalog.problems().forEach(warnings);
-            return point;
-        } catch (Catalog.AmbiguousException ambiguous) {
-            throw ambiguous; // corruption in one history must not select the other
-        } catch (IOException failure) {
-            // An older snapshot or another member may avoid a corrupt file. If not, the error names a verified
-            // revision.
-            Catalog verified = Catalog.read(directories, true, progress);
-            if (verified.problems().isEmpty()) {
-                throw failure;
-            }
-            verified.problems().forEach(warnings);
-            return write(verified.locate(target), file);
-        }
+        return backup.read(
+                history -> write(target.isPresent() ? history.locate(target.get()) : history.latest(), file));
     }
 
     private Target.Point write(Target.Point point, Path file) throws IOException {
-        Path directory = file.resolveSibling(".");
-        try (ScratchEngine scratch = ScratchEngine.in(directory);
-                Replay replay =
-                        new Replay(point.span(), point.span().baseOf(point.position()), scratch.engine(), progress)) {
-            replay.runTo(point);
-            try (SnapshotCopy copy = new SnapshotCopy(replay.state())) {
-                progress.begin("saving", copy.totalBytes());
-                copy.write(directory, String.valueOf(file.getFileName()), progress::at);
-            }
+        Progress progress = backup.progress();
+        try (ScratchEngine scratch = ScratchEngine.in(file.resolveSibling("."));
+                Replay replay = new Replay(point.span(), point.position(), scratch, progress);
+                SnapshotCopy copy = new SnapshotCopy(replay.backupAt(point))) {
+            progress.begin("saving", copy.totalBytes());
+            copy.write(Location.of(file), progress::at);
         }
         return point;
     }

@@ -1,25 +1,30 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.io.ByteStreams;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Upload;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A file of consecutive log entries, as described by its footer. The format is specified in
- * docs/operations/continuous-backup.md.
- *
- * @param start the position before the first entry, which is the end of the previous increment
+ * A file of consecutive log entries; docs/internals/backup-format.md specifies it. The footer is read on first use,
+ * because a day has thousands of increments and each read is a request to object storage.
  */
-record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Position start, Position end, InSync inSync) {
-    static final Pattern NAME = Pattern.compile("\\d{16}\\.inc");
+final class Increment {
+    /** Larger files are read twice instead of being held in memory. */
+    static final int MAX_BUFFERED_BYTES = 6 << 20;
+
+    private static final Pattern NAME = Pattern.compile("\\d{16}\\.inc");
 
     private static final int MAGIC = 0x4d53424b; // MSBK
     private static final int FORMAT = 1;
@@ -28,71 +33,157 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
     private static final int FOOTER_BYTES = 2 * Position.BYTES + 3 * Long.BYTES + 2 * Integer.BYTES;
     private static final int BUFFER_BYTES = 128 << 10;
 
+    private final Location file;
+    private volatile @Nullable Footer footer;
+    private volatile @Nullable IOException failure;
+
+    private record Footer(int bodyCrc, long clusterId, Position start, Position end, InSync inSync) {}
+
     interface Visitor {
         /** Returns whether to continue. */
         boolean visit(AppliedEntry entry) throws IOException;
     }
 
-    /** Reads and checks only the header and the footer. */
-    static Increment open(Path file) throws IOException {
-        long bodyBytes = Files.size(file) - FOOTER_BYTES;
-        try (DataInputStream in = new DataInputStream(Files.newInputStream(file))) {
-            if (bodyBytes < HEADER_BYTES || in.readInt() != MAGIC) {
-                throw new IOException("truncated, or not an increment");
-            }
-            int format = in.readInt();
-            if (format != FORMAT) {
-                throw new IOException("backup format " + format + "; this release reads format " + FORMAT);
-            }
-            in.skipNBytes(bodyBytes - HEADER_BYTES);
-            ByteBuffer footer = read(in, FOOTER_BYTES);
-            if (footer.getInt(FOOTER_BYTES - Integer.BYTES) != footerCrc(footer)) {
-                throw new IOException("truncated, or checksum mismatch in the footer");
-            }
-            return new Increment(
-                    file,
-                    bodyBytes,
-                    footer.getInt(),
-                    footer.getLong(),
-                    Position.read(footer),
-                    Position.read(footer),
-                    new InSync(footer.getLong(), footer.getLong()));
-        }
+    Increment(Location file) {
+        this.file = file;
+    }
+
+    static boolean matches(Location file) {
+        return NAME.matcher(file.name()).matches();
     }
 
     static String name(long sequence) {
         return String.format(Locale.ROOT, "%016d.inc", sequence);
     }
 
-    long sequence() {
-        return Long.parseLong(String.valueOf(file.getFileName()).replace(".inc", ""));
+    Location file() {
+        return file;
     }
 
-    void verify() throws IOException {
-        try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(file), new CRC32C())) {
-            ByteStreams.exhaust(ByteStreams.limit(in, bodyBytes));
-            if ((int) in.getChecksum().getValue() != bodyCrc) {
-                throw new IOException("checksum mismatch");
-            }
+    long sequence() {
+        return Long.parseLong(file.name().replace(".inc", ""));
+    }
+
+    long clusterId() throws IOException {
+        return footer().clusterId();
+    }
+
+    /** The position before the first entry, which is the end of the previous increment. */
+    Position start() throws IOException {
+        return footer().start();
+    }
+
+    Position end() throws IOException {
+        return footer().end();
+    }
+
+    InSync inSync() throws IOException {
+        return footer().inSync();
+    }
+
+    /** The reason why an earlier read failed. */
+    Optional<IOException> failure() {
+        return Optional.ofNullable(failure);
+    }
+
+    private Footer footer() throws IOException {
+        Footer known = footer;
+        if (known != null) {
+            return known;
+        }
+        try (DataInputStream in = new DataInputStream(file.open(bodyBytes()))) {
+            return readFooter(in);
+        } catch (IOException unreadable) {
+            failure = unreadable;
+            throw unreadable;
         }
     }
 
-    /** Verifies the file and then visits its entries. Returns false if the visitor stopped. */
-    boolean forEach(Visitor visitor) throws IOException {
-        verify();
-        try (DataInputStream in =
-                new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES))) {
-            in.skipNBytes(HEADER_BYTES);
-            for (long offset = HEADER_BYTES; offset < bodyBytes; ) {
-                ByteBuffer header = read(in, ENTRY_HEADER_BYTES);
-                AppliedEntry entry = new AppliedEntry(Position.read(header), read(in, header.getInt()));
-                offset += ENTRY_HEADER_BYTES + entry.data().remaining();
-                if (!visitor.visit(entry)) {
-                    return false;
+    private long bodyBytes() throws IOException {
+        long bytes = file.size() - FOOTER_BYTES;
+        if (bytes < HEADER_BYTES) {
+            throw new IOException("truncated, or not an increment");
+        }
+        return bytes;
+    }
+
+    private Footer readFooter(DataInputStream in) throws IOException {
+        ByteBuffer bytes = read(in, FOOTER_BYTES);
+        if (bytes.getInt(FOOTER_BYTES - Integer.BYTES) != footerCrc(bytes)) {
+            throw new IOException("truncated, or checksum mismatch in the footer");
+        }
+        Footer parsed = new Footer(
+                bytes.getInt(),
+                bytes.getLong(),
+                Position.read(bytes),
+                Position.read(bytes),
+                new InSync(bytes.getLong(), bytes.getLong()));
+        footer = parsed;
+        return parsed;
+    }
+
+    /** Reads and checks the whole file. */
+    Entries verify() throws IOException {
+        try {
+            Entries entries = new Entries();
+            entries.check();
+            return entries;
+        } catch (IOException unreadable) {
+            failure = unreadable;
+            throw unreadable;
+        }
+    }
+
+    /** The contents of a verified file. */
+    final class Entries {
+        private final long bodyBytes = bodyBytes();
+        private byte @Nullable [] buffered;
+
+        private Entries() throws IOException {
+            if (bodyBytes <= MAX_BUFFERED_BYTES) {
+                try (DataInputStream in = new DataInputStream(file.open(0))) {
+                    buffered = read(in, (int) bodyBytes + FOOTER_BYTES).array();
                 }
             }
         }
-        return true;
+
+        private InputStream open() throws IOException {
+            return buffered == null
+                    ? new BufferedInputStream(file.open(0), BUFFER_BYTES)
+                    : new ByteArrayInputStream(buffered);
+        }
+
+        private void check() throws IOException {
+            CRC32C crc = new CRC32C();
+            try (DataInputStream in = new DataInputStream(new CheckedInputStream(open(), crc))) {
+                if (in.readInt() != MAGIC) {
+                    throw new IOException("not an increment");
+                }
+                int format = in.readInt();
+                if (format != FORMAT) {
+                    throw new IOException("backup format " + format + "; this release reads format " + FORMAT);
+                }
+                ByteStreams.exhaust(ByteStreams.limit(in, bodyBytes - HEADER_BYTES));
+                int bodyCrc = (int) crc.getValue();
+                if (bodyCrc != readFooter(in).bodyCrc()) {
+                    throw new IOException("checksum mismatch");
+                }
+            }
+        }
+
+        void forEach(Visitor visitor) throws IOException {
+            try (DataInputStream in = new DataInputStream(open())) {
+                in.skipNBytes(HEADER_BYTES);
+                for (long offset = HEADER_BYTES; offset < bodyBytes; ) {
+                    ByteBuffer header = read(in, ENTRY_HEADER_BYTES);
+                    AppliedEntry entry = new AppliedEntry(Position.read(header), read(in, header.getInt()));
+                    offset += ENTRY_HEADER_BYTES + entry.data().remaining();
+                    if (!visitor.visit(entry)) {
+                        return;
+                    }
+                }
+            }
+        }
     }
 
     private static ByteBuffer read(DataInputStream in, int length) throws IOException {
@@ -109,16 +200,17 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
 
     /** Writes one increment. */
     static final class Writer implements AutoCloseable {
-        private final AtomicFile out;
+        private final Increment increment;
+        private final Upload out;
         private final ByteBuffer buffer =
                 ByteBuffer.allocate(BUFFER_BYTES).putInt(MAGIC).putInt(FORMAT);
         private final CRC32C crc = new CRC32C();
         private final Position start;
         private Position end;
-        private long entryBytes;
 
-        Writer(Path directory, Position start) throws IOException {
-            this.out = new AtomicFile(directory, "increment");
+        Writer(Location file, Position start) throws IOException {
+            this.increment = new Increment(file);
+            this.out = file.create(EntryBuffer.INCREMENT_BYTES);
             this.start = start;
             this.end = start;
         }
@@ -130,7 +222,6 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
             ByteBuffer data = entry.data();
             end = entry.position();
             end.write(buffer).putInt(data.remaining());
-            entryBytes += ENTRY_HEADER_BYTES + data.remaining();
             for (int at = data.position(); at < data.limit(); ) {
                 if (!buffer.hasRemaining()) {
                     flush();
@@ -141,15 +232,16 @@ record Increment(Path file, long bodyBytes, int bodyCrc, long clusterId, Positio
             }
         }
 
-        Increment publish(long sequence, long clusterId, InSync inSync) throws IOException {
+        Increment publish(long clusterId, InSync inSync) throws IOException {
             flush();
             int bodyCrc = (int) crc.getValue();
             ByteBuffer footer =
                     ByteBuffer.allocate(FOOTER_BYTES).putInt(bodyCrc).putLong(clusterId);
             end.write(start.write(footer)).putLong(inSync.from()).putLong(inSync.until());
             out.write(footer.putInt(footerCrc(footer)).flip());
-            Path file = out.publish(name(sequence));
-            return new Increment(file, HEADER_BYTES + entryBytes, bodyCrc, clusterId, start, end, inSync);
+            out.commit();
+            increment.footer = new Footer(bodyCrc, clusterId, start, end, inSync);
+            return increment;
         }
 
         private void flush() throws IOException {

@@ -1,11 +1,12 @@
 package io.metastore.server.backup.continuous;
 
+import io.metastore.server.backup.store.Location;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -44,6 +45,8 @@ final class IncrementLoop implements Runnable {
         this.clusterId = clusterId;
         this.clock = clock;
         this.first = buffer.begin();
+        // Raft can replay more than the buffer holds before the storage first responds.
+        buffer.beginReplay(directory.positionFile().index());
     }
 
     /** Null between chains. */
@@ -120,11 +123,11 @@ final class IncrementLoop implements Runnable {
             try {
                 OpenChain previous = Resumption.previousChain(directory, clusterId);
                 return previous == null
-                        ? new Resumption(first, null)
+                        ? new Resumption(buffer.endReplay(false), null)
                         : Resumption.await(previous, directory.positionFile(), buffer, sync, stopped);
             } catch (IOException | UncheckedIOException failure) {
                 if (!awaitRetry("read the backup directory", failure, backoff)) {
-                    return new Resumption(first, null);
+                    return new Resumption(buffer.endReplay(false), null);
                 }
             }
         }
@@ -187,33 +190,69 @@ final class IncrementLoop implements Runnable {
     private Increment publish(OpenChain open, @Nullable Increment previous, List<AppliedEntry> entries, InSync inSync)
             throws IOException, InterruptedException {
         long next = previous == null ? 1 : previous.sequence() + 1;
-        if (Files.exists(open.directory().resolve(Increment.name(next)))) {
-            throw new IOException("another member with the same backup-id writes to " + open.directory());
-        }
         long sequence = previous != null && entries.isEmpty() && isReplaceable(previous, inSync) ? next - 1 : next;
+        Location file = open.directory().resolve(Increment.name(sequence));
+        boolean isFirst = Objects.equals(previous, open.resumedAfter());
+        boolean attempted = false;
         Backoff backoff = new Backoff();
         while (true) {
-            if (directory.isDeleted(previous == null ? open.directory() : previous.file())
-                    || open.hasLostSnapshot(directory)) {
-                throw new IOException("files were deleted from " + open.directory());
-            }
-            try (Increment.Writer out =
-                    new Increment.Writer(open.directory(), previous == null ? open.start() : previous.end())) {
-                directory.requireSpace(EntryBuffer.INCREMENT_BYTES);
-                for (AppliedEntry entry : entries) {
-                    out.append(entry);
+            try {
+                // A failed attempt may have created the file.
+                if (!attempted && open.directory().resolve(Increment.name(next)).exists()) {
+                    throw new BrokenChainException(
+                            "another member with the same backup-id writes to " + open.directory());
                 }
-                return out.publish(sequence, clusterId, inSync);
+                requireFiles(open, previous);
+                attempted = true;
+                Increment increment =
+                        writeIncrement(file, previous == null ? open.start() : previous.end(), entries, inSync);
+                if (isFirst || sequence == next) {
+                    Chain.writeHead(increment);
+                }
+                if (isFirst) {
+                    directory.origin().write(open.directory().resolve(Chain.ORIGIN));
+                }
+                return increment;
             } catch (IOException failure) {
-                if (!awaitRetry("write backup increment", failure, backoff)) {
+                if (failure instanceof BrokenChainException
+                        || !awaitRetry("write backup increment", failure, backoff)) {
                     throw failure;
                 }
             }
         }
     }
 
+    private void requireFiles(OpenChain open, @Nullable Increment previous) throws IOException {
+        boolean deleted = previous == null
+                ? open.directory().localPath().isPresent() && directory.isDeleted(open.directory())
+                : directory.isDeleted(previous.file());
+        if (deleted || open.hasLostSnapshot(directory)) {
+            throw new BrokenChainException("files were deleted from " + open.directory());
+        }
+    }
+
+    private Increment writeIncrement(Location file, Position start, List<AppliedEntry> entries, InSync inSync)
+            throws IOException {
+        try (Increment.Writer out = new Increment.Writer(file, start)) {
+            directory.requireSpace(EntryBuffer.INCREMENT_BYTES);
+            for (AppliedEntry entry : entries) {
+                out.append(entry);
+            }
+            return out.publish(clusterId, inSync);
+        }
+    }
+
+    /** No retry can extend the chain. */
+    private static final class BrokenChainException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        BrokenChainException(String message) {
+            super(message);
+        }
+    }
+
     /** An idle member rewrites one empty increment instead of adding files. */
-    private static boolean isReplaceable(Increment previous, InSync next) {
+    private static boolean isReplaceable(Increment previous, InSync next) throws IOException {
         return previous.start().equals(previous.end()) && previous.inSync().from() == next.from();
     }
 }

@@ -1,5 +1,8 @@
 package io.metastore.server.backup.continuous;
 
+import io.metastore.server.backup.Origin;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Marker;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.internal.OwnerOnly;
@@ -15,29 +18,38 @@ import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The subdirectory of the backup directory that only this member writes. It is named after a random ID in the data
  * directory, because a restored or unrelated cluster can have the same names, cluster ID and member IDs.
  */
 final class MemberDirectory {
+    /** Holds the creation time of the newest chain with a snapshot, so that its loss is noticed. */
+    static final String LATEST_CHAIN = "00-latest-chain";
+
+    private static final Logger LOG = LoggerFactory.getLogger(MemberDirectory.class);
     private static final String ID_FILE = "backup-id";
     private static final DateTimeFormatter CHAIN_TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final Pattern CHAIN_NAME = Pattern.compile("\\d{8}T\\d{6}\\.\\d{3}Z");
 
-    private final Path root;
-    private final Path path;
+    private final Location root;
+    private final Location path;
     private final SpaceGuard memberDisks;
     private final PositionFile positionFile;
+    private final Location originFile;
 
     /** Does not access {@code root}. */
-    MemberDirectory(Path root, String memberName, Path memberData, SpaceGuard memberDisks) throws IOException {
+    MemberDirectory(Location root, String memberName, Path memberData, SpaceGuard memberDisks) throws IOException {
         this.root = root;
         this.path = root.resolve(memberName.replaceAll("[^\\w.-]", "_") + "-" + id(memberData));
         this.memberDisks = memberDisks;
         this.positionFile = new PositionFile(memberData);
+        this.originFile = Origin.fileIn(memberData);
     }
 
     private static String id(Path memberData) throws IOException {
@@ -45,15 +57,12 @@ final class MemberDirectory {
         String id = Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
         if (!id.matches("[0-9a-f]{16}")) {
             id = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
-            try (AtomicFile out = new AtomicFile(memberData, ID_FILE)) {
-                out.write(StandardCharsets.ISO_8859_1.encode(id));
-                out.publish(ID_FILE);
-            }
+            Location.of(file).write(id.getBytes(StandardCharsets.ISO_8859_1));
         }
         return id;
     }
 
-    Path path() {
+    Location path() {
         return path;
     }
 
@@ -61,9 +70,34 @@ final class MemberDirectory {
         return positionFile;
     }
 
+    Marker origin() {
+        Marker none = new Marker(Map.of());
+        try {
+            return Marker.read(originFile).orElse(none);
+        } catch (IOException failure) {
+            LOG.warn("cannot read the origin of the restored member path={} error={}", originFile, failure.toString());
+            return none;
+        }
+    }
+
+    static String chainName(Instant created) {
+        return CHAIN_TIME.format(created);
+    }
+
+    void markLatest(Location chain) throws IOException {
+        new Marker(Map.of("time", CHAIN_TIME.parse(chain.name(), Instant::from).toEpochMilli()))
+                .write(path.resolve(LATEST_CHAIN));
+    }
+
     /** Never creates the parent of the backup directory, whose absence suggests an unmounted volume. */
-    Path createChain(Instant now) throws IOException {
-        for (Path directory : List.of(root, path)) {
+    Location createChain(Instant now) throws IOException {
+        Location chain = path.resolve(chainName(now));
+        Path local = chain.localPath().orElse(null);
+        if (local == null) {
+            return chain; // object storage has no directories
+        }
+        for (Path directory :
+                List.of(root.localPath().orElseThrow(), path.localPath().orElseThrow())) {
             try {
                 create(directory);
             } catch (FileAlreadyExistsException exists) {
@@ -73,13 +107,14 @@ final class MemberDirectory {
             }
         }
         requireSpace(0);
-        return create(path.resolve(CHAIN_TIME.format(now)));
+        create(local);
+        return chain;
     }
 
     /** Whether a file is gone although its volume is mounted. */
-    boolean isDeleted(Path file) {
+    boolean isDeleted(Location file) throws IOException {
         // The volume may come or go between the checks.
-        return isMounted() && Files.notExists(file) && isMounted();
+        return isMounted() && !file.exists() && isMounted();
     }
 
     void requireMounted() throws IOException {
@@ -89,28 +124,26 @@ final class MemberDirectory {
     }
 
     private boolean isMounted() {
-        return Files.isDirectory(root.resolveSibling("."));
+        return root.parent().localPath().map(Files::isDirectory).orElse(true);
     }
 
-    List<Path> chains() throws IOException {
-        return Files.isDirectory(path)
-                ? Chain.list(path).stream()
-                        .filter(chain -> CHAIN_NAME
-                                .matcher(String.valueOf(chain.getFileName()))
-                                .matches())
+    List<Location> chains() throws IOException {
+        return path.localPath().map(Files::isDirectory).orElse(true)
+                ? path.list().directories().stream()
+                        .filter(chain -> CHAIN_NAME.matcher(chain.name()).matches())
                         .toList()
                 : List.of();
     }
 
     void requireSpace(long bytes) throws IOException {
-        if (!memberDisks.canSpare(path, bytes)) {
+        if (path.localPath().isPresent()
+                && !memberDisks.canSpare(path.localPath().get(), bytes)) {
             throw new IOException("the disk is nearly full, and its free space is reserved for the member's data");
         }
     }
 
-    private static Path create(Path directory) throws IOException {
+    private static void create(Path directory) throws IOException {
         Files.createDirectory(directory, OwnerOnly.directory(directory));
         Fsync.force(directory.resolveSibling("."));
-        return directory;
     }
 }

@@ -1,23 +1,24 @@
 package io.metastore.server.backup.continuous;
 
-import java.nio.file.Path;
+import io.metastore.server.backup.store.Location;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** The chain that a member is writing. One thread adds increments and another adds snapshots. */
 final class OpenChain {
-    private final Path directory;
+    private final Location directory;
     private final Position start;
     private final @Nullable Increment resumedAfter;
     private volatile long firstSnapshotIndex = Long.MAX_VALUE;
-    private volatile @Nullable Path latestSnapshot;
+    private volatile @Nullable Location latestSnapshot;
 
-    OpenChain(Path directory, Position start, @Nullable Increment resumedAfter) {
+    OpenChain(Location directory, Position start, @Nullable Increment resumedAfter) {
         this.directory = directory;
         this.start = start;
         this.resumedAfter = resumedAfter;
     }
 
-    Path directory() {
+    Location directory() {
         return directory;
     }
 
@@ -31,13 +32,13 @@ final class OpenChain {
         return resumedAfter;
     }
 
-    synchronized void addSnapshot(Path file, long index) {
+    synchronized void addSnapshot(Location file, long index) {
         latestSnapshot = file;
         firstSnapshotIndex = Math.min(firstSnapshotIndex, index);
     }
 
-    boolean hasLostSnapshot(MemberDirectory member) {
-        Path snapshot = latestSnapshot;
+    boolean hasLostSnapshot(MemberDirectory member) throws IOException {
+        Location snapshot = latestSnapshot;
         return snapshot != null && member.isDeleted(snapshot) && snapshot.equals(latestSnapshot);
     }
 

@@ -36,6 +36,18 @@ final class PositionFile {
         }
     }
 
+    /** The recorded index, or 0. */
+    long index() {
+        try {
+            byte[] bytes = Files.readAllBytes(file);
+            return bytes.length == Position.BYTES
+                    ? Position.read(ByteBuffer.wrap(bytes)).index()
+                    : 0;
+        } catch (IOException missing) {
+            return 0;
+        }
+    }
+
     boolean holds(Position position) {
         try {
             return Arrays.equals(Files.readAllBytes(file), bytes(position));

@@ -1,39 +1,62 @@
 package io.metastore.server.backup.continuous;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.api.rpc.KeyValue;
+import io.metastore.server.backup.LocalCopy;
+import io.metastore.server.backup.OfflineBudget;
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.ScratchEngine;
+import io.metastore.server.backup.SnapshotChecksum;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.config.Version;
+import io.metastore.storage.backup.Backup;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandCodec;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Rebuilds past states by applying a span's entries to one of its snapshots. */
+/** Rebuilds past states by applying a span's entries to one of its snapshots. Each instance runs once. */
 final class Replay implements AutoCloseable {
     private static final int COMPACTION_BATCH = 10_000;
 
     private final Span span;
+    private final KvEngine engine;
     private final StateMachine state;
     private final Progress progress;
     private Position position;
+    private Runnable afterCommit = () -> {};
+    private long visitedRevision;
 
-    /** @param engine an empty engine, which the caller closes */
-    Replay(Span span, FullSnapshot base, KvEngine engine, Progress progress) throws IOException {
+    interface ChangeVisitor {
+        /** For a deletion, the change has only the key. */
+        void visit(long revision, boolean deleted, KeyValue change);
+    }
+
+    /** Loads the newest snapshot at or before {@code from} into an empty engine, which the caller closes. */
+    Replay(Span span, Position from, ScratchEngine scratch, Progress progress) throws IOException {
         this.span = span;
+        this.engine = scratch.engine();
         this.progress = progress;
-        position = span.atIndex(base.index());
-        base.verify(progress);
-        try (BoltFile file = BoltFile.open(base.file())) {
-            progress.begin("loading", file.totalBytes());
-            StateMachine.restore(engine, file, List.of(), 0, position.index(), position.term(), progress::at);
+        FullSnapshot base = span.baseOf(from);
+        position = span.log().atIndex(base.index());
+        try (LocalCopy copy = LocalCopy.of(base.file(), scratch.directory(), progress)) {
+            if (!SnapshotChecksum.matches(Location.of(copy.path()), progress)) {
+                throw new IOException(base.file() + ": truncated, or checksum mismatch");
+            }
+            try (BoltFile file = BoltFile.open(copy.path())) {
+                progress.begin("loading", file.totalBytes());
+                StateMachine.restore(engine, file, List.of(), 0, position.index(), position.term(), progress::at);
+            }
         }
-        state = StateMachine.open(
-                engine,
-                MvccConfig.forHeap(Runtime.getRuntime().maxMemory()).withCompaction(COMPACTION_BATCH, Duration.ZERO));
+        state = StateMachine.open(engine, OfflineBudget.store().withCompaction(COMPACTION_BATCH, Duration.ZERO));
         state.store().compactor().start();
     }
 
@@ -46,56 +69,125 @@ final class Replay implements AutoCloseable {
         return position;
     }
 
-    /** Call it once: it may leave a batch open. */
-    void runTo(Target.Point point) throws IOException {
-        requireRevision(position.revision());
-        long lastIndex = point.position().index();
-        List<Increment> increments = span.incrementsFrom(position.index()).stream()
-                .takeWhile(increment -> increment.start().index() <= lastIndex)
-                .toList();
-        progress.begin(
-                "replaying", increments.stream().mapToLong(Increment::bodyBytes).sum());
-        long bytes = 0;
-        for (Increment increment : increments) {
-            increment.forEach(entry -> {
-                if (entry.position().index() > lastIndex) {
-                    if (point.splitsEntry()) {
-                        applyUpTo(entry, point.revision());
-                    }
-                    return false;
+    /** Streams the changes of a range of revisions. The visitor can read the revision before each change. */
+    void visitChanges(long firstRevision, long lastRevision, ChangeVisitor visitor) throws IOException {
+        visitedRevision = firstRevision - 1;
+        afterCommit = () -> visitUpTo(Math.min(lastRevision, state.store().currentRevision()), visitor);
+        long before =
+                span.log().lastWhile(each -> each.revision() < lastRevision).index();
+        applyUpTo(span.log().after(before).index());
+    }
+
+    private void visitUpTo(long last, ChangeVisitor visitor) {
+        if (last <= visitedRevision) {
+            return;
+        }
+        try (HistoryWalk walk = new HistoryWalk(engine, visitedRevision + 1)) {
+            while (walk.next() && walk.revision() <= last) {
+                visitor.visit(
+                        walk.revision(),
+                        walk.isTombstone(),
+                        KeyValue.parser().parseFrom(walk.stored(), walk.keyValueStart(), walk.keyValueLength()));
+            }
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new UncheckedIOException(corrupt);
+        }
+        visitedRevision = last;
+    }
+
+    /** Returns the state at the point, which the caller closes. */
+    Backup backupAt(Target.Point point) throws IOException {
+        Position last = point.position();
+        applyUpTo(last.index());
+        List<Command> commands = point.splitsEntry() ? readNextEntry() : List.of();
+        // The entry exceeds the revision, so its last command is never needed.
+        for (Command command : commands.subList(0, Math.max(0, commands.size() - 1))) {
+            Backup before = state.store().currentRevision() == point.revision() ? backup(last) : null;
+            var unused = state.apply(command, position.index(), position.term());
+            commit();
+            if (before != null) {
+                if (state.store().currentRevision() > point.revision()) {
+                    return before;
                 }
-                if (entry.position().index() > position.index()) {
-                    apply(entry);
-                }
-                return true;
-            });
-            bytes += increment.bodyBytes();
-            progress.at(bytes);
+                before.close();
+            }
         }
         requireRevision(point.revision());
+        return backup(last);
+    }
+
+    private Backup backup(Position at) {
         state.store().compactor().erased(state.store().compactedRevision()).join();
+        return Backup.of(
+                engine.snapshot(),
+                false,
+                at.index(),
+                at.term(),
+                Version.storage(state.members().clusterVersion()));
+    }
+
+    /** Advances the position, and returns that entry as commands of at most one revision each. */
+    private List<Command> readNextEntry() throws IOException {
+        long index = position.index();
+        List<Command> commands = new ArrayList<>();
+        for (Increment increment : span.log().between(index, index + 1)) {
+            increment.verify().forEach(entry -> {
+                if (entry.position().index() <= index) {
+                    return true;
+                }
+                position = entry.position();
+                commands(entry).stream().flatMap(Replay::singleRevisions).forEach(commands::add);
+                return false;
+            });
+        }
+        return commands;
+    }
+
+    private void applyUpTo(long lastIndex) throws IOException {
+        requireRevision(position.revision());
+        List<Increment> increments = span.log().between(position.index(), lastIndex);
+        try (ReadAhead reads = new ReadAhead(increments, "replaying", progress)) {
+            for (int i = 0; i < increments.size(); i++) {
+                Increment.Entries entries = reads.next();
+                if (i > 0
+                        && !increments
+                                .get(i)
+                                .start()
+                                .equals(increments.get(i - 1).end())) {
+                    throw new IOException("gap before " + increments.get(i).file());
+                }
+                entries.forEach(entry -> {
+                    long index = entry.position().index();
+                    if (position.index() < index && index <= lastIndex) {
+                        apply(entry);
+                    }
+                    return index < lastIndex;
+                });
+            }
+        }
     }
 
     private void apply(AppliedEntry entry) throws IOException {
         position = entry.position();
         for (Command command : commands(entry)) {
+            // A visitor must see the earlier changes before a compaction erases them.
+            if (isCompaction(command) || state.isBatchLarge()) {
+                commit();
+            }
             var unused = state.apply(command, position.index(), position.term());
         }
-        state.commit(position.index(), position.term());
+        commit();
         requireRevision(position.revision());
     }
 
-    /** Commits one command at a time. The one that exceeds the revision stays in the open batch and is never written. */
-    private void applyUpTo(AppliedEntry entry, long revision) {
-        position = entry.position();
-        for (Command command :
-                commands(entry).stream().flatMap(Replay::singleRevisions).toList()) {
-            var unused = state.apply(command, position.index(), position.term());
-            if (state.pendingRevision() > revision) {
-                return;
-            }
-            state.commit(state.appliedIndex() + 1, position.term());
-        }
+    /** An entry can take several commits, so the scratch state's applied index only counts them. */
+    private void commit() {
+        state.commit(state.appliedIndex() + 1, position.term());
+        afterCommit.run();
+    }
+
+    private static boolean isCompaction(Command command) {
+        return (command instanceof Command.Asked asked ? asked.command() : command) instanceof Command.Compact;
     }
 
     private static Stream<Command> singleRevisions(Command command) {

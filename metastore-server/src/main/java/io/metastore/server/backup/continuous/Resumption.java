@@ -1,7 +1,9 @@
 package io.metastore.server.backup.continuous;
 
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.StoreUnavailableException;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -42,30 +44,33 @@ record Resumption(Position start, @Nullable OpenChain chain) {
     }
 
     /**
-     * Reads only one footer, because entries queue up meanwhile. The snapshot thread verifies the chain later.
+     * Reads only one increment, because entries queue up meanwhile. The snapshot thread verifies the chain later.
      *
      * @throws IOException if the volume is unavailable; a corrupt chain gives null instead
      */
     static @Nullable OpenChain previousChain(MemberDirectory directory, long clusterId) throws IOException {
         directory.requireMounted();
-        Path chain = directory.chains().stream().max(Path::compareTo).orElse(null);
+        Location chain = directory.chains().stream()
+                .max(Comparator.comparing(Location::name))
+                .orElse(null);
         OpenChain previous = chain == null ? null : reopen(chain, clusterId);
         directory.requireMounted();
         return previous;
     }
 
-    private static @Nullable OpenChain reopen(Path chain, long clusterId) {
+    private static @Nullable OpenChain reopen(Location chain, long clusterId) throws StoreUnavailableException {
         try {
-            List<Path> files = Chain.list(chain);
-            AtomicFile.deletePartial(files);
-            Path file = files.stream()
-                    .filter(Chain::isIncrement)
-                    .max(Path::compareTo)
+            chain.deleteIncomplete();
+            List<Location> files = chain.list().files();
+            Location file = files.stream()
+                    .filter(Increment::matches)
+                    .max(Comparator.comparing(Location::name))
                     .orElse(null);
             if (file == null) {
                 return null;
             }
-            Increment last = Increment.open(file);
+            Increment last = new Increment(file);
+            last.verify();
             // A snapshot after the last increment cannot be matched with this member's history.
             long snapshotIndex = files.stream()
                     .flatMap(each -> FullSnapshot.of(each).stream())
@@ -76,6 +81,7 @@ record Resumption(Position start, @Nullable OpenChain chain) {
                     ? new OpenChain(chain, last.end(), last)
                     : null;
         } catch (IOException | RuntimeException failure) {
+            StoreUnavailableException.propagate(failure);
             LOG.warn("cannot resume the previous backup dir={} error={}", chain, failure.toString());
             return null;
         }

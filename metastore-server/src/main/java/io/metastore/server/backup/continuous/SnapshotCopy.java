@@ -2,12 +2,13 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.Upload;
 import io.metastore.server.config.Version;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
@@ -18,8 +19,6 @@ import java.util.function.LongConsumer;
  */
 final class SnapshotCopy implements AutoCloseable {
     private static final int CHUNK_BYTES = 256 << 10;
-    /** One large fsync at the end would delay those of increments and of a Raft log on the same disk. */
-    private static final int FORCE_BYTES = 8 << 20;
 
     private final Backup backup;
     private final ReentrantLock lock = new ReentrantLock();
@@ -27,7 +26,11 @@ final class SnapshotCopy implements AutoCloseable {
     private volatile long readNanos = System.nanoTime();
 
     SnapshotCopy(StateMachine state) {
-        backup = state.backup(Version.storage(state.members().clusterVersion()));
+        this(state.backup(Version.storage(state.members().clusterVersion())));
+    }
+
+    SnapshotCopy(Backup backup) {
+        this.backup = backup;
     }
 
     long index() {
@@ -38,8 +41,8 @@ final class SnapshotCopy implements AutoCloseable {
         return backup.totalBytes();
     }
 
-    Path write(Path directory, String name, LongConsumer progress) throws IOException {
-        try (AtomicFile out = new AtomicFile(directory, "snapshot")) {
+    void write(Location file, LongConsumer progress) throws IOException {
+        try (Upload out = file.create(totalBytes())) {
             Hasher sha256 = Hashing.sha256().newHasher();
             byte[] chunk = new byte[CHUNK_BYTES];
             long written = 0;
@@ -47,13 +50,10 @@ final class SnapshotCopy implements AutoCloseable {
                 sha256.putBytes(chunk, 0, length);
                 out.write(ByteBuffer.wrap(chunk, 0, length));
                 written += length;
-                if (written % FORCE_BYTES == 0) {
-                    out.force();
-                }
                 progress.accept(written);
             }
             out.write(ByteBuffer.wrap(sha256.hash().asBytes()));
-            return out.publish(name);
+            out.commit();
         }
     }
 

@@ -2,10 +2,10 @@ package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -58,7 +58,7 @@ final class SnapshotLoop implements Runnable {
 
     @Override
     public void run() {
-        Path served = null;
+        Location served = null;
         long snapshotDue = System.nanoTime();
         long retentionDue = snapshotDue;
         boolean stopping = false;
@@ -101,9 +101,13 @@ final class SnapshotLoop implements Runnable {
                     .orElseThrow(() -> new IOException("files are corrupt or missing"));
             FullSnapshot base = span.baseOf(span.last());
             base.verify(Progress.none());
-            for (Increment increment : span.incrementsFrom(base.index())) {
-                increment.verify();
+            List<Increment> needed = span.log().from(base.index());
+            try (ReadAhead reads = new ReadAhead(needed, "checking", Progress.none())) {
+                for (int i = 0; i < needed.size() && stopped.getCount() > 0; i++) {
+                    reads.next();
+                }
             }
+            directory.markLatest(chain.directory());
             chain.addSnapshot(base.file(), base.index());
             LOG.info("resumed backup snapshot={}", base.file());
             return config.snapshotInterval()
@@ -119,7 +123,9 @@ final class SnapshotLoop implements Runnable {
         try (SnapshotCopy source = copyFor(chain)) {
             copy = source;
             directory.requireSpace(source.totalBytes());
-            Path file = source.write(chain.directory(), FullSnapshot.name(source.index(), clock.millis()), bytes -> {});
+            Location file = chain.directory().resolve(FullSnapshot.name(source.index(), clock.millis()));
+            source.write(file, bytes -> {});
+            directory.markLatest(chain.directory());
             chain.addSnapshot(file, source.index());
             LOG.info("saved backup snapshot path={} bytes={}", file, source.totalBytes());
             return true;
@@ -144,7 +150,7 @@ final class SnapshotLoop implements Runnable {
 
     private void prune() {
         try {
-            List<Path> chains;
+            List<Location> chains;
             OpenChain open;
             synchronized (directory) {
                 chains = directory.chains();

@@ -1,64 +1,53 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.collect.Lists;
+import io.metastore.server.backup.store.Location;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.Optional;
 
-/** Increments without a gap, and the snapshots among them. Every point from the first snapshot on is restorable. */
-final class Span {
-    private final Path directory;
-    private final List<FullSnapshot> snapshots;
-    private final List<Increment> increments;
-    private final Position first;
+/**
+ * Increments without a gap, and the snapshots among them. Every point from the first snapshot on is restorable.
+ *
+ * @param first the position of the first snapshot
+ * @param times the first and last restorable time
+ */
+record Span(Location directory, List<FullSnapshot> snapshots, LogRange log, Position first, InSync times) {
 
-    Span(Path directory, List<FullSnapshot> snapshots, List<Increment> increments) throws IOException {
-        this.directory = directory;
-        this.snapshots = snapshots;
-        this.increments = increments;
-        this.first = atIndex(snapshots.get(0).index());
-    }
-
-    Path directory() {
-        return directory;
-    }
-
-    List<FullSnapshot> snapshots() {
-        return snapshots;
-    }
-
-    long clusterId() {
-        return increments.get(0).clusterId();
-    }
-
-    Position first() {
-        return first;
+    static Span of(Location directory, List<FullSnapshot> snapshots, LogRange log) throws IOException {
+        Position first = log.atIndex(snapshots.get(0).index());
+        long from =
+                Math.max(first.millis(), periodFrom(log, first, first.millis()).from());
+        return new Span(directory, snapshots, log, first, new InSync(from, log.confirmedUntil()));
     }
 
     Position last() {
-        return increments.get(increments.size() - 1).end();
+        return log.end();
     }
 
-    long bytes() {
-        return Chain.bytes(Stream.concat(
-                snapshots.stream().map(FullSnapshot::file), increments.stream().map(Increment::file)));
+    long bytes() throws IOException {
+        return Chain.bytes(Lists.transform(snapshots, FullSnapshot::file))
+                + Chain.bytes(Lists.transform(log.increments(), Increment::file));
     }
 
-    /** The periods that a restore by time can use. */
-    List<InSync> periods() {
-        return increments.stream()
-                .map(Increment::inSync)
-                .map(period -> new InSync(Math.max(period.from(), first.millis()), period.until()))
-                .filter(period -> period.from() <= period.until())
-                .toList();
+    /** Returns empty if the member was not in sync with a quorum at the time. */
+    Optional<Position> atTime(long millis) throws IOException {
+        if (!times.contains(millis)) {
+            return Optional.empty();
+        }
+        Position position = log.lastWhile(each -> each.index() <= first.index() || each.millis() <= millis);
+        return periodFrom(log, position, millis).contains(millis) ? Optional.of(position) : Optional.empty();
     }
 
-    List<Increment> incrementsFrom(long index) {
-        return increments.stream()
-                .dropWhile(increment -> increment.end().index() < index)
-                .toList();
+    /** The first period that ends at or after a time at which the member was at the position. */
+    private static InSync periodFrom(LogRange log, Position position, long millis) throws IOException {
+        for (Increment increment : log.from(position.index())) {
+            InSync period = increment.inSync();
+            if (period.until() >= Math.max(millis, period.from())) {
+                return period;
+            }
+        }
+        return InSync.NEVER;
     }
 
     /** The newest snapshot at or before a restorable position. */
@@ -71,39 +60,7 @@ final class Span {
 
     /** Whether this span passes through a position of another span, and so shares the history up to it. */
     boolean passesThrough(Position position) throws IOException {
-        return increments.get(0).start().index() <= position.index()
-                && atIndex(position.index()).agreesWith(position);
-    }
-
-    Position atIndex(long index) throws IOException {
-        return lastWhile(position -> position.index() <= index);
-    }
-
-    /** The position that follows one before the end of this span. */
-    Position after(Position position) throws IOException {
-        Position[] found = {position};
-        incrementsFrom(position.index() + 1).get(0).forEach(entry -> {
-            found[0] = entry.position();
-            return found[0].index() <= position.index();
-        });
-        return found[0];
-    }
-
-    /** The position before the first entry that fails the test. */
-    Position lastWhile(Predicate<Position> test) throws IOException {
-        for (Increment increment : increments) {
-            if (!test.test(increment.end())) {
-                Position[] found = {increment.start()};
-                increment.forEach(entry -> {
-                    boolean passes = test.test(entry.position());
-                    if (passes) {
-                        found[0] = entry.position();
-                    }
-                    return passes;
-                });
-                return found[0];
-            }
-        }
-        return last();
+        return log.start().index() <= position.index()
+                && log.atIndex(position.index()).agreesWith(position);
     }
 }

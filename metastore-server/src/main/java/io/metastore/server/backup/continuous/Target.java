@@ -27,7 +27,7 @@ sealed interface Target {
         @Override
         public Optional<Point> locate(Span span) throws IOException {
             return includes(span.first()) && revision <= span.last().revision()
-                    ? Optional.of(new Point(span, span.lastWhile(this::includes), revision, true))
+                    ? Optional.of(new Point(span, span.log().lastWhile(this::includes), revision, true))
                     : Optional.empty();
         }
 
@@ -46,12 +46,7 @@ sealed interface Target {
     record AtTime(long millis) implements Target {
         @Override
         public Optional<Point> locate(Span span) throws IOException {
-            if (span.periods().stream().noneMatch(period -> period.contains(millis))) {
-                return Optional.empty();
-            }
-            Position position =
-                    span.lastWhile(each -> each.index() <= span.first().index() || includes(each));
-            return Optional.of(new Point(span, position, position.revision(), false));
+            return span.atTime(millis).map(position -> new Point(span, position, position.revision(), false));
         }
 
         @Override

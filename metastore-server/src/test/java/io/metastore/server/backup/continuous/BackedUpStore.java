@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.backup.Origin;
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.process.Eventually;
+import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -35,7 +38,7 @@ final class BackedUpStore implements AutoCloseable {
     final AtomicLong millis =
             new AtomicLong(Instant.parse("2026-01-01T00:00:00Z").toEpochMilli());
     final KvEngine engine = new MemoryEngine();
-    final StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
+    final StateMachine state;
     final MemberDirectory directory;
     private final BackupConfig config;
     final Path data;
@@ -50,9 +53,17 @@ final class BackedUpStore implements AutoCloseable {
     }
 
     private BackedUpStore(long history, Path root, Path data) throws IOException {
+        this(history, root, data, null);
+    }
+
+    private BackedUpStore(long history, Path root, Path data, BoltFile snapshot) throws IOException {
+        if (snapshot != null) {
+            StateMachine.restore(engine, snapshot, List.of(), 0, 1, 1, bytes -> {});
+        }
+        state = StateMachine.open(engine, MvccConfig.DEFAULT);
         this.data = data;
         sequence = history << 32;
-        directory = new MemberDirectory(root, "m/1", data, SpaceGuard.of());
+        directory = new MemberDirectory(Location.of(root), "m/1", data, SpaceGuard.of());
         config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
     }
 
@@ -79,9 +90,24 @@ final class BackedUpStore implements AutoCloseable {
         return restarted;
     }
 
+    /** Starts a new member a minute later, from a snapshot or else empty. */
+    BackedUpStore successor(long history, Path snapshot) throws IOException {
+        long now = millis.get() + 60_000;
+        try (BoltFile file = snapshot == null ? null : BoltFile.open(snapshot)) {
+            BackedUpStore next = new BackedUpStore(
+                    history, config.directory(), Files.createTempDirectory(data.getParent(), "data"), file);
+            if (file != null) {
+                Origin.of(file, now).toMarker().write(Origin.fileIn(next.data));
+            }
+            next.millis.set(now);
+            next.startBackup();
+            return next;
+        }
+    }
+
     Path copyData(Path target) throws IOException {
         Files.createDirectory(target);
-        for (Path file : Chain.list(data)) {
+        for (Path file : list(data)) {
             Files.copy(file, target.resolve(file.getFileName()));
         }
         return target;
@@ -134,22 +160,37 @@ final class BackedUpStore implements AutoCloseable {
     }
 
     Path chain() throws IOException {
-        List<Path> chains = directory.chains();
-        return chains.get(chains.size() - 1);
+        List<Location> chains = directory.chains();
+        return path(chains.get(chains.size() - 1));
+    }
+
+    static Path path(Location location) {
+        return location.localPath().orElseThrow();
+    }
+
+    static List<Path> list(Path directory) throws IOException {
+        return Location.of(directory).list().files().stream()
+                .map(BackedUpStore::path)
+                .toList();
+    }
+
+    Span span() throws IOException {
+        return Chain.read(Location.of(chain())).spans().get(0);
     }
 
     Path snapshot() throws IOException {
         try (SnapshotCopy copy = new SnapshotCopy(state)) {
-            return copy.write(chain(), FullSnapshot.name(copy.index(), millis.get()), bytes -> {});
+            Path file = chain().resolve(FullSnapshot.name(copy.index(), millis.get()));
+            copy.write(Location.of(file), bytes -> {});
+            return file;
         }
     }
 
     Path incrementOf(long revision) throws IOException {
-        return Chain.read(chain()).spans().get(0).incrementsFrom(0).stream()
-                .filter(increment -> increment.end().revision() >= revision)
-                .findFirst()
-                .orElseThrow()
-                .file();
+        LogRange log = span().log();
+        return path(log.from(log.lastWhile(each -> each.revision() < revision).index() + 1)
+                .get(0)
+                .file());
     }
 
     static Command put(String key, long lease) {

@@ -1,5 +1,6 @@
 package io.metastore.server.backup.continuous;
 
+import static io.metastore.server.backup.continuous.BackedUpStore.path;
 import static io.metastore.server.backup.continuous.BackedUpStore.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +12,7 @@ import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.process.Eventually;
@@ -35,6 +37,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -136,7 +139,7 @@ class ContinuousBackupTest {
         Path file = store.incrementOf(2);
         for (int offset = 0; offset < Files.size(file); offset++) {
             flip(file, offset);
-            assertThatThrownBy(() -> Increment.open(file).verify()).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> new Increment(Location.of(file)).verify()).isInstanceOf(IOException.class);
             flip(file, offset);
         }
         assertThat(run("verify").exitCode()).isZero();
@@ -160,7 +163,7 @@ class ContinuousBackupTest {
             other.awaitBackup();
             store.apply(put("a", 0), put("a", 0));
             store.awaitBackup();
-            flip(Chain.read(store.chain()).spans().get(0).snapshots().get(0).file(), 9000);
+            flip(path(store.span().snapshots().get(0).file()), 9000);
             for (long revision : List.of(2L, 3L)) {
                 assertThatThrownBy(() -> restored(revision))
                         .hasMessageContainingAll(
@@ -168,7 +171,7 @@ class ContinuousBackupTest {
                                 store.chain().toString(),
                                 other.chain().toString());
             }
-            root = other.directory.path();
+            root = path(other.directory.path());
             assertThat(restored(3)).contains("2 keys");
         }
     }
@@ -182,10 +185,10 @@ class ContinuousBackupTest {
         flip(store.snapshot(), 9000);
         store.putEach("c");
 
-        Retention.apply(store.directory.chains(), store.chain(), second - 1);
+        Retention.apply(store.directory.chains(), Location.of(store.chain()), second - 1);
         assertThat(restored(1)).contains("0 keys");
 
-        Retention.apply(store.directory.chains(), store.chain(), Long.MAX_VALUE);
+        Retention.apply(store.directory.chains(), Location.of(store.chain()), Long.MAX_VALUE);
         assertThatThrownBy(() -> restored(1)).hasMessageEndingWith("first restorable revision is 2");
         assertThat(restored(4)).contains("3 keys");
     }
@@ -198,8 +201,7 @@ class ContinuousBackupTest {
         store.putEach("b");
         store.stopBackup();
         Path partial = Files.createFile(old.resolve("partial-1.tmp"));
-        Path snapshot =
-                Chain.read(store.chain()).spans().get(0).snapshots().get(0).file();
+        Path snapshot = path(store.span().snapshots().get(0).file());
 
         flip(snapshot, 9000);
         Retention.apply(store.directory.chains(), null, Long.MAX_VALUE);
@@ -269,8 +271,8 @@ class ContinuousBackupTest {
         store.awaitBackup();
 
         assertThat(store.directory.chains()).hasSize(2);
-        assertThatThrownBy(() -> restored(2)).isInstanceOf(Catalog.AmbiguousException.class);
-        root = store.chain();
+        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision " + (entries + 1) + ", 1 keys");
+        assertThat(restored(Optional.empty(), 1)).contains("revision 3, 2 keys");
         for (int revision = 2; revision <= entries + 1; revision++) {
             assertThat(restored(revision)).contains("1 keys");
         }
@@ -376,8 +378,8 @@ class ContinuousBackupTest {
     void leavesAChainThatAnotherWriterExtends() throws IOException {
         store.putEach("a");
         Path last = store.incrementOf(2);
-        Path foreign = Files.createFile(
-                last.resolveSibling(Increment.name(Increment.open(last).sequence() + 4)));
+        Path foreign =
+                Files.createFile(last.resolveSibling(Increment.name(new Increment(Location.of(last)).sequence() + 4)));
         store.putEach("b", "c", "d", "e");
 
         assertThat(foreign).isEmptyFile();
@@ -402,6 +404,106 @@ class ContinuousBackupTest {
         assertThat(run("verify").exitCode()).isZero();
     }
 
+    @Test
+    void followsTheCurrentTimelineThroughTwoRestores() throws IOException {
+        store.putEach("a", "b", "c", "d", "e", "f");
+        long abandonedTime = store.millis.get() - 1000;
+        continueFrom(3, 2);
+        store.apply(put("a", 0), put("a", 0), put("a", 0));
+        store.awaitBackup();
+        continueFrom(5, 3); // inside an entry
+        store.putEach("x");
+
+        assertThat(run("verify").output())
+                .contains(
+                        "Timeline 1 (abandoned):",
+                        "Timeline 2 (abandoned), from revision 3 of timeline 1:",
+                        "Timeline 3 (current), from revision 5 of timeline 2:",
+                        "intact; the last restorable revision is 6");
+        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 6, 3 keys");
+        assertThat(restored(4)).contains("2 keys");
+        assertThat(restored(2)).contains("1 keys");
+        assertThatThrownBy(() -> restored(7)).hasMessageContainingAll("before it is 6", "--timeline=1");
+        assertThatThrownBy(() -> restored(new Target.AtTime(abandonedTime))).hasMessageContaining("--timeline=1");
+        assertThat(restored(Optional.empty(), 1)).contains("revision 7, 6 keys");
+        assertThat(restored(Optional.empty(), 2)).contains("revision 6, 2 keys");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"empty cluster", "rehearsal"})
+    void asksForATimelineIfNoneReplacedTheOther(String kind) throws IOException {
+        store.putEach("a", "b");
+        restored(2);
+        boolean rehearsal = kind.equals("rehearsal");
+        try (BackedUpStore other = store.successor(2, rehearsal ? scratch.resolve("export.db") : null)) {
+            other.putEach("x");
+            if (rehearsal) {
+                store.millis.set(other.millis.get());
+                store.awaitBackup();
+            }
+        }
+        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+                .hasMessageContainingAll("--timeline=1", "--timeline=2");
+    }
+
+    @Test
+    void aRemovedMembersBackupStaysInTheTimelineAfterRetention() throws IOException {
+        try (BackedUpStore removed = new BackedUpStore(root, scratch, 1)) {
+            removed.putEach("a");
+        }
+        store.putEach("a", "b", "c", "d");
+        store.snapshot();
+        Retention.apply(store.directory.chains(), Location.of(store.chain()), Long.MAX_VALUE);
+
+        assertThat(restored(Optional.empty(), History.CURRENT)).contains("revision 5, 4 keys");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "tail,lacks its newest increments",
+        ".*inc,lacks its newest increments",
+        ".*db,newest chain",
+        ".*,newest chain"
+    })
+    void noticesThatTheNewestFilesAreMissing(String lost, String message) throws IOException {
+        store.putEach("a", "b", "c");
+        continueFrom(2, 2);
+        store.putEach("x", "y");
+        store.stopBackup();
+        Path tail = store.incrementOf(4);
+        for (Path file : BackedUpStore.list(store.chain())) {
+            if (lost.equals("tail")
+                    ? file.compareTo(tail) >= 0 && file.toString().endsWith(".inc")
+                    : file.toString().matches(lost)) {
+                Files.delete(file);
+            }
+        }
+
+        Run verify = run("verify");
+        assertThat(verify.exitCode()).isEqualTo(1);
+        assertThat(verify.output()).contains(message);
+        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+                .hasMessageContaining("the latest state is not restorable");
+    }
+
+    @Test
+    void reportsACorruptOrMissingHeadButStillRestores() throws IOException {
+        store.putEach("a");
+        store.stopBackup();
+        Path head = store.chain().resolve(Chain.HEAD);
+        flip(head, 9);
+        assertThat(run("verify").output()).contains("00-head: truncated, or checksum mismatch", "Error");
+        Files.delete(head);
+        assertThat(run("verify").output()).contains("00-head is missing", "Error");
+        assertThat(restored(2)).contains("1 keys");
+    }
+
+    private void continueFrom(long revision, long history) throws IOException {
+        store.close();
+        restored(revision);
+        store = store.successor(history, scratch.resolve("export.db"));
+    }
+
     /** Never regenerate the sample: later releases must restore these bytes. */
     @Test
     void restoresTheSampleOfFormat1() throws IOException {
@@ -418,11 +520,11 @@ class ContinuousBackupTest {
     private List<Path> snapshots() {
         try {
             List<Path> files = new ArrayList<>();
-            for (Path chain : store.directory.chains()) {
-                files.addAll(Chain.list(chain));
+            for (Location chain : store.directory.chains()) {
+                files.addAll(BackedUpStore.list(path(chain)));
             }
             return files.stream()
-                    .filter(file -> FullSnapshot.of(file).isPresent())
+                    .filter(file -> FullSnapshot.of(Location.of(file)).isPresent())
                     .toList();
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
@@ -452,7 +554,8 @@ class ContinuousBackupTest {
     void stalledSnapshotReleasesTheStateAndLeavesNoFile() throws IOException {
         Path directory = Files.createDirectory(scratch.resolve("stalled"));
         try (SnapshotCopy copy = new SnapshotCopy(store.state)) {
-            assertThatThrownBy(() -> copy.write(directory, "a.db", bytes -> copy.closeIfStalled(Duration.ZERO)))
+            assertThatThrownBy(() -> copy.write(
+                            Location.of(directory.resolve("a.db")), bytes -> copy.closeIfStalled(Duration.ZERO)))
                     .hasMessageContaining("canceled");
             Eventually.await(BackedUpStore.BOUND, () -> "no open backup", () -> store.state.openBackups() == 0);
         }
@@ -461,7 +564,7 @@ class ContinuousBackupTest {
 
     @Test
     void leavesFreeSpaceOnTheMembersDisk() throws IOException {
-        MemberDirectory directory = new MemberDirectory(root, "m", scratch, SpaceGuard.of(scratch));
+        MemberDirectory directory = new MemberDirectory(Location.of(root), "m", scratch, SpaceGuard.of(scratch));
         directory.createChain(Instant.EPOCH);
         assertThatThrownBy(() -> directory.requireSpace(scratch.toFile().getUsableSpace()))
                 .hasMessageContaining("reserved");
@@ -474,7 +577,7 @@ class ContinuousBackupTest {
             store.awaitBackup();
         }
         store.stopBackup();
-        assertThat(Chain.list(store.chain())).hasSizeLessThan(7);
+        assertThat(BackedUpStore.list(store.chain())).hasSizeLessThan(9);
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file : files.toList()) {
                 assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
@@ -495,17 +598,18 @@ class ContinuousBackupTest {
 
         assertThat(run("deletes", "--limit=1").output())
                 .containsPattern("5 +\\S+ +2 +/a/1")
+                .contains("showing the largest 1 of 2")
                 .doesNotContain("/b/");
         for (String filter : List.of("--prefix=/b/", "--since=" + last)) {
             assertThat(run("deletes", filter).output())
                     .containsPattern("6 +" + last + " +1 +/b/1")
-                    .doesNotContain("/a/");
+                    .doesNotContain("/a/", "showing");
         }
     }
 
     @ParameterizedTest
     @CsvSource({
-        "--name=a,exactly one of",
+        "--timeline=0,must be positive",
         "--to-revision=0,must be positive",
         "--to-time=2026-01-01T00:00:00,with a zone"
     })
@@ -528,8 +632,13 @@ class ContinuousBackupTest {
     }
 
     private String restored(Target target) throws IOException {
+        return restored(Optional.of(target), History.CURRENT);
+    }
+
+    private String restored(Optional<Target> target, int timeline) throws IOException {
         Path file = scratch.resolve("export.db");
-        new Export(List.of(root), target, Progress.none(), warning -> {}).to(file);
+        new Export(new BackupReader(List.of(Location.of(root)), timeline, Progress.none(), warning -> {}), target)
+                .to(file);
         try (KvEngine engine = new MemoryEngine();
                 BoltFile snapshot = BoltFile.open(file)) {
             StateMachine.restore(engine, snapshot, List.of(), 0, 1, 1, bytes -> {});

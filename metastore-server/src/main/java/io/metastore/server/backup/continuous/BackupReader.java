@@ -1,0 +1,42 @@
+package io.metastore.server.backup.continuous;
+
+import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.StoreUnavailableException;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Runs tasks on a backup, and avoids corrupt files where an older snapshot or another member allows it.
+ *
+ * @param timeline the number of a timeline, or {@link History#CURRENT}
+ */
+record BackupReader(List<Location> directories, int timeline, Progress progress, Consumer<String> warnings) {
+
+    interface Task<T> {
+        T run(History history) throws IOException;
+    }
+
+    /** If the task fails, verifies all files and repeats it without the corrupt ones. */
+    <T> T read(Task<T> task) throws IOException {
+        Catalog catalog = Catalog.read(directories, false, progress);
+        catalog.problems().forEach(warnings);
+        try {
+            return task.run(new History(catalog, timeline));
+        } catch (History.AmbiguousException | StoreUnavailableException failure) {
+            throw failure; // corruption in one history must not select the other
+        } catch (IOException failure) {
+            Catalog verified = Catalog.read(directories, true, progress);
+            List<String> found = verified.problems().stream()
+                    .filter(problem -> !catalog.problems().contains(problem))
+                    .toList();
+            found.forEach(warnings);
+            if (found.isEmpty()
+                    || verified.timelines().size() != catalog.timelines().size()) {
+                throw failure;
+            }
+            return task.run(new History(verified, timeline));
+        }
+    }
+}

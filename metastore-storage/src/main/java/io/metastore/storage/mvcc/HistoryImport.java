@@ -22,8 +22,8 @@ import java.util.Map;
  * opened after {@link #finish}. Not thread-safe.
  */
 public final class HistoryImport {
-    private static final int BATCH_BYTES = 4 << 20;
-    private static final long CACHE_BYTES = 64 << 20;
+    private static final int BATCH_BYTES = 1 << 20;
+    private static final long CACHE_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int KEYS_PER_BLOCK = 128;
 
     private final KvEngine engine;
@@ -128,6 +128,9 @@ public final class HistoryImport {
                 }
                 if (inBlock == KEYS_PER_BLOCK) {
                     KeyCounts.putCount(batch, blockStart, inBlock, revision);
+                    if (batch.bytes() >= BATCH_BYTES) {
+                        write();
+                    }
                     blockStart = scan.key();
                     inBlock = 0;
                 }

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -33,7 +34,6 @@ public final class SnapshotCommand {
 
     private static final int EXIT_ERROR = 1;
     private static final int EXIT_BAD_ARGUMENTS = 128;
-    private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
     private SnapshotCommand() {}
 
@@ -73,29 +73,12 @@ public final class SnapshotCommand {
         if (files.size() != 1) {
             throw new BadArguments("snapshot save expects one argument <filename>");
         }
-        String endpoint = asked.matchedOptionValue("--endpoints", DEFAULT_ENDPOINT);
-        if (endpoint.contains(",")) {
+        ClusterClient client = new ClusterClient(asked, Map.of());
+        if (client.endpoints().size() > 1) {
             throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
-                    .formatted(endpoint.replace(',', ' ')));
+                    .formatted(String.join(" ", client.endpoints())));
         }
-        String user = asked.matchedOptionValue("--user", "");
-        String password = asked.matchedOptionValue("--password", null);
-        int colon = user.indexOf(':');
-        if (password == null && colon >= 0) {
-            password = user.substring(colon + 1);
-            user = user.substring(0, colon);
-        }
-        if (password == null && !user.isEmpty()) {
-            throw new BadArguments("a password is required: use --user name:password or --password");
-        }
-        SnapshotSave.Source source = new SnapshotSave.Source(
-                endpoint,
-                user,
-                password == null ? "" : password,
-                asked.matchedOptionValue("--cacert", ""),
-                asked.matchedOptionValue("--cert", ""),
-                asked.matchedOptionValue("--key", ""));
-        String version = new SnapshotSave(source, Progress.onTerminal(err)).to(Path.of(files.get(0)));
+        String version = new SnapshotSave(client, Progress.onTerminal(err)).to(Path.of(files.get(0)));
         out.println("Snapshot saved at " + files.get(0));
         if (!version.isEmpty()) {
             out.println("Server version " + version);
@@ -142,13 +125,8 @@ public final class SnapshotCommand {
     }
 
     private static CommandSpec spec() {
-        CommandSpec save = command("save", "Saves a snapshot of a running member to a file.")
-                .addOption(text("--endpoints", null, "Client URL of the member.", DEFAULT_ENDPOINT))
-                .addOption(text("--user", null, "name:password of a user with the root role, if auth is enabled.", ""))
-                .addOption(text("--password", null, "Password, if --user gives only the name.", ""))
-                .addOption(text("--cacert", null, "CA bundle that verifies the member's certificate.", ""))
-                .addOption(text("--cert", null, "Client certificate file.", ""))
-                .addOption(text("--key", null, "Client private key file.", ""));
+        CommandSpec save = ClusterClient.addOptions(
+                command("save", "Saves a snapshot of a running member to a file."), "Client URL of the member.");
         CommandSpec status = command(
                         "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
                 .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));

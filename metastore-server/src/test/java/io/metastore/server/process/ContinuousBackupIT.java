@@ -198,8 +198,7 @@ class ContinuousBackupIT {
     void runbookUndoesAnAccidentalDelete() throws Exception {
         String page = Files.readString(Path.of("../docs/operations/continuous-backup.md"));
         Program program = Binaries.metastore().withFlags("--backup-dir=" + shared(), "--backup-interval=200ms");
-        try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start();
-                ProcessMember temporary = new ProcessMember(program, directory.resolve("undo"))) {
+        try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start()) {
             etcdctl(member, "put", "/app/a", "two\nlines");
             etcdctl(member, "put", "/app/b", "2");
             String before = etcdctl(member, "get", "--prefix", "/");
@@ -211,22 +210,18 @@ class ContinuousBackupIT {
                     .matcher(page.substring(page.indexOf("## Undo")))
                     .results()
                     .map(block -> block.group(1)
-                            .replace("=1041", "=3")
+                            .replace("=1042", "=4")
                             .replace("/mnt/backups/prod", shared().toString())
-                            .replace("127.0.0.1:12379", temporary.endpoint())
-                            .replace("http://127.0.0.1:12380", temporary.peerUrl())
                             .replace("10.0.0.1:2379", member.endpoint()))
                     .toList();
-            assertThat(steps.get(2)).contains(temporary.endpoint(), member.endpoint());
+            assertThat(steps.get(1)).contains(member.endpoint());
 
             Path found = shell(steps.get(0));
             assertThat(shells.get(0).waitFor()).isZero();
             assertThat(Files.readString(found)).containsPattern("\n4 +\\S+ +2 +/app/a\n");
-            shell(steps.get(1));
-            Eventually.answer(BOUND, () -> call(temporary, channel -> range(channel, 3)));
-            shell(steps.get(2));
-            Eventually.answer(BOUND, () -> assertThat(etcdctl(member, "get", "--prefix", "/"))
-                    .isEqualTo(before + "/later\nkept\n"));
+            Path undone = shell(steps.get(1));
+            assertThat(shells.get(1).waitFor()).as(Files.readString(undone)).isZero();
+            assertThat(etcdctl(member, "get", "--prefix", "/")).isEqualTo(before + "/later\nkept\n");
         }
     }
 

@@ -23,7 +23,8 @@ import java.util.Map;
  */
 public final class HistoryImport {
     private static final int BATCH_BYTES = 1 << 20;
-    private static final long CACHE_BYTES = Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
+    private static final long CACHE_BYTES =
+            Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int KEYS_PER_BLOCK = 128;
 
     private final KvEngine engine;

@@ -1,13 +1,19 @@
 package io.metastore.server.backup.continuous;
 
+import io.grpc.StatusRuntimeException;
+import io.metastore.server.backup.ClusterClient;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.RestoreOptions;
 import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.undo.Undo;
+import io.metastore.server.backup.undo.UndoPlan;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.engine.EngineException;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.state.UnreadableEntryException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -59,6 +65,7 @@ public final class BackupCommand {
                     case "list" -> command.list(false);
                     case "verify" -> command.list(true);
                     case "deletes" -> command.deletes();
+                    case "undo" -> command.undo();
                     case "export" -> command.export();
                     default -> command.restore();
                 }
@@ -127,6 +134,24 @@ public final class BackupCommand {
         if (search.omitted() > 0) {
             warn("showing the largest " + limit + " of " + (limit + search.omitted())
                     + " revisions that deleted keys; raise --limit, or narrow with --prefix or --since");
+        }
+    }
+
+    private void undo() throws IOException {
+        long revision = options.matchedOptionValue("--revision", 0L);
+        if (revision < 2) {
+            throw badArguments("--revision must be at least 2, the first that changes a key");
+        }
+        String prefix = options.matchedOptionValue("--prefix", "");
+        UndoPlanner planner = new UndoPlanner(revision, KeyRange.ofPrefix(Key.of(prefix)), tempDir(), progress);
+        ClusterClient client = new ClusterClient(options, System.getenv());
+        try (client) {
+            Undo undo = new Undo(client, options.matchedOptionValue("--apply", false), out, progress, this::warn);
+            try (UndoPlan plan = reader().read(planner::plan)) {
+                undo.run(plan, options.matchedOptionValue("--skip-cluster-check", false));
+            }
+        } catch (StatusRuntimeException failure) {
+            throw client.explain(failure);
         }
     }
 
@@ -206,8 +231,7 @@ public final class BackupCommand {
                                 "<n>",
                                 "Number of revisions; default is " + DEFAULT_LIMIT + ".")
                         .build())
-                .addOption(option("--temp-dir", Path.class, "<dir>", "Directory for a temporary copy of the store.")
-                        .build());
+                .addOption(tempDirOption());
         CommandSpec export = withTarget(command("Saves the latest state, a revision or a time as a snapshot file."))
                 .addOption(option("--output", Path.class, "<file>", "The new file.")
                         .required(true)
@@ -218,6 +242,7 @@ public final class BackupCommand {
                 .addSubcommand("list", command("Lists the restorable revisions and times."))
                 .addSubcommand("verify", command("Checks every file, and fails on corruption or a gap."))
                 .addSubcommand("deletes", deletes)
+                .addSubcommand("undo", undoSpec())
                 .addSubcommand("export", export)
                 .addSubcommand(
                         "restore",
@@ -249,6 +274,31 @@ public final class BackupCommand {
                 .addOption(
                         option("--to-time", String.class, "<time>", "A time such as 2026-01-31T09:30:00Z or '10m ago'.")
                                 .build());
+    }
+
+    private static CommandSpec undoSpec() {
+        return ClusterClient.addOptions(
+                        command("Reverses one revision on a live cluster."), "Client URLs of the cluster.")
+                .addOption(option("--revision", Long.class, "<n>", "The revision to reverse.")
+                        .required(true)
+                        .build())
+                .addOption(option("--prefix", String.class, "<prefix>", "Reverse only keys with this prefix.")
+                        .build())
+                .addOption(option("--apply", boolean.class, "", "Write the changes; default is to print the plan.")
+                        .build())
+                .addOption(option(
+                                "--skip-cluster-check",
+                                boolean.class,
+                                "",
+                                "Accept a cluster ID that is not in the backup.")
+                        .build())
+                .addOption(timeline())
+                .addOption(tempDirOption());
+    }
+
+    private static OptionSpec tempDirOption() {
+        return option("--temp-dir", Path.class, "<dir>", "Directory for a temporary copy of the store.")
+                .build();
     }
 
     private static OptionSpec timeline() {

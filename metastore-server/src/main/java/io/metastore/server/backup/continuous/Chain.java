@@ -237,7 +237,8 @@ final class Chain {
         }
         for (int i = 0; i < ranges.size() - 1; i++) {
             LogRange range = ranges.get(i);
-            problems.add("gap after " + range.increments().get(range.increments().size() - 1).file() + ", which ends at revision "
+            problems.add("gap after "
+                    + range.increments().get(range.increments().size() - 1).file() + ", which ends at revision "
                     + range.end().revision());
         }
     }

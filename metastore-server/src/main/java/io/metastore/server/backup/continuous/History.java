@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 
 /** The part of a backup that a command may use: the current or named timeline, and its ancestors up to their forks. */
 final class History {
@@ -63,6 +64,12 @@ final class History {
                 .mapToLong(part -> Math.min(part.lastRevision(), span.last().revision()))
                 .max()
                 .orElseThrow();
+    }
+
+    /** The cluster that wrote the span, and the current one if it descends from that. */
+    Set<Long> clusterIdsWith(Span span) {
+        long writer = span.log().clusterId();
+        return Set.copyOf(List.of(writer, tips.size() == 1 ? tips.get(0).clusterId() : writer));
     }
 
     /** Fails rather than return an earlier state than the last one that was backed up. */

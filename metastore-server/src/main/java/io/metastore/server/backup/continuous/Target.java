@@ -42,6 +42,26 @@ sealed interface Target {
         }
     }
 
+    /** The last entry before a revision, in a span that also has the revision. */
+    record BeforeRevision(long revision) implements Target {
+        @Override
+        public Optional<Point> locate(Span span) throws IOException {
+            return includes(span.first()) && revision <= span.last().revision()
+                    ? Optional.of(new Point(span, span.log().lastWhile(this::includes), revision, true))
+                    : Optional.empty();
+        }
+
+        @Override
+        public boolean includes(Position position) {
+            return position.revision() < revision;
+        }
+
+        @Override
+        public String describe() {
+            return "the change from revision " + (revision - 1) + " to " + revision;
+        }
+    }
+
     /** The entries that a member had applied at the time. */
     record AtTime(long millis) implements Target {
         @Override

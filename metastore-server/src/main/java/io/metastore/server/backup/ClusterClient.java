@@ -1,0 +1,217 @@
+package io.metastore.server.backup;
+
+import static io.metastore.server.backup.SnapshotCommand.text;
+
+import com.google.common.base.Splitter;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.AuthGrpc;
+import io.metastore.api.rpc.AuthenticateRequest;
+import io.metastore.server.config.HostPort;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.File;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** A connection to a MetaStore or etcd cluster, configured by etcdctl's options. Not thread-safe. */
+public final class ClusterClient implements AutoCloseable {
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+    private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
+    private static final long LOGIN_SECONDS = 20;
+    /** A machine that is gone closes no connection. */
+    private static final long KEEPALIVE_SECONDS = 30;
+
+    private static final int ATTEMPTS = 10;
+    private static final long RETRY_MILLIS = 500;
+
+    private final ParseResult options;
+    private final Map<String, String> environment;
+    private final List<String> endpoints;
+    private final AuthenticateRequest login;
+    private int current;
+    private @Nullable ManagedChannel connection;
+    private @Nullable Channel authenticated;
+
+    /** @param environment its {@code ETCDCTL_} variables replace missing options */
+    public ClusterClient(ParseResult options, Map<String, String> environment) {
+        this.options = options;
+        this.environment = environment;
+        String listed = setting("endpoints");
+        endpoints = Splitter.on(',').trimResults().splitToList(listed.isEmpty() ? DEFAULT_ENDPOINT : listed);
+        String user = setting("user");
+        String password = setting("password");
+        if (!user.isEmpty() && password.isEmpty() && !options.hasMatchedOption("--password")) {
+            int colon = user.indexOf(':');
+            if (colon < 0) {
+                throw new CommandLine.ParameterException(
+                        options.commandSpec().commandLine(),
+                        "a password is required: use --user name:password or --password");
+            }
+            password = user.substring(colon + 1);
+            user = user.substring(0, colon);
+        }
+        login = AuthenticateRequest.newBuilder()
+                .setName(user)
+                .setPassword(password)
+                .build();
+    }
+
+    public static CommandSpec addOptions(CommandSpec command, String endpointsDescription) {
+        return command.addOption(text("--endpoints", null, endpointsDescription, DEFAULT_ENDPOINT))
+                .addOption(text("--user", null, "name:password, if auth is enabled.", ""))
+                .addOption(text("--password", null, "Password, if --user gives only the name.", ""))
+                .addOption(text("--cacert", null, "CA bundle that verifies the member's certificate.", ""))
+                .addOption(text("--cert", null, "Client certificate file.", ""))
+                .addOption(text("--key", null, "Client private key file.", ""))
+                .addOption(OptionSpec.builder("--insecure-skip-tls-verify")
+                        .type(boolean.class)
+                        .description("Accept any server certificate.")
+                        .build());
+    }
+
+    List<String> endpoints() {
+        return endpoints;
+    }
+
+    /** Runs a request that is safe to repeat. It moves to the next endpoint, and logs in again, after a transient failure. */
+    public <T> T call(Function<Channel, T> request) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return request.apply(channel());
+            } catch (StatusRuntimeException failure) {
+                if (attempt == ATTEMPTS || !isTransient(failure)) {
+                    throw failure;
+                }
+                close();
+                current = (current + 1) % endpoints.size();
+                Uninterruptibles.sleepUninterruptibly(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    public static boolean is(StatusRuntimeException failure, EtcdError error) {
+        return error.text().equals(failure.getStatus().getDescription());
+    }
+
+    private static boolean isTransient(StatusRuntimeException failure) {
+        Status.Code code = failure.getStatus().getCode();
+        return code == Status.Code.UNAVAILABLE
+                || code == Status.Code.DEADLINE_EXCEEDED
+                || is(failure, EtcdError.INVALID_AUTH_TOKEN)
+                || is(failure, EtcdError.AUTH_OLD_REVISION)
+                || is(failure, EtcdError.TOO_MANY_REQUESTS);
+    }
+
+    public IOException explain(StatusRuntimeException failure) {
+        Status status = failure.getStatus();
+        String reason = Objects.requireNonNullElse(
+                status.getDescription(), status.getCode().toString());
+        Throwable cause = status.getCause();
+        return new IOException(
+                cause == null ? reason : endpoints.get(current) + ": " + reason + ": " + cause.getMessage(), failure);
+    }
+
+    Channel channel() throws IOException {
+        if (authenticated == null) {
+            close();
+            connection = connect(endpoints.get(current));
+            authenticated = logIn(connection);
+        }
+        return authenticated;
+    }
+
+    private String setting(String name) {
+        String variable = "ETCDCTL_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+        return options.<Object>matchedOptionValue("--" + name, environment.getOrDefault(variable, ""))
+                .toString();
+    }
+
+    private ManagedChannel connect(String endpoint) throws IOException {
+        URI url;
+        try {
+            // As in etcdctl, TLS files imply TLS for an endpoint without a scheme.
+            String scheme = setting("cacert").isEmpty() && setting("cert").isEmpty() ? "http://" : "https://";
+            url = new URI(endpoint.contains("://") ? endpoint : scheme + endpoint);
+        } catch (URISyntaxException malformed) {
+            throw new IOException("invalid client URL: " + endpoint, malformed);
+        }
+        HostPort address = HostPort.of(url).orElseThrow(() -> new IOException("invalid client URL: " + endpoint));
+        NettyChannelBuilder channel = NettyChannelBuilder.forAddress(address.host(), address.port())
+                .disableRetry()
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS);
+        return "https".equals(url.getScheme())
+                ? channel.useTransportSecurity().sslContext(tls()).build()
+                : channel.usePlaintext().build();
+    }
+
+    private SslContext tls() throws IOException {
+        try {
+            SslContextBuilder tls = GrpcSslContexts.forClient();
+            if (Boolean.parseBoolean(setting("insecure-skip-tls-verify"))) {
+                tls.trustManager(InsecureTrustManagerFactory.INSTANCE);
+            } else if (!setting("cacert").isEmpty()) {
+                tls.trustManager(new File(setting("cacert")));
+            }
+            if (!setting("cert").isEmpty()) {
+                tls.keyManager(new File(setting("cert")), new File(setting("key")));
+            }
+            return tls.build();
+        } catch (IllegalArgumentException unusable) {
+            throw new IOException("--cacert, --cert or --key: " + unusable.getMessage(), unusable);
+        }
+    }
+
+    private Channel logIn(ManagedChannel channel) {
+        if (login.getName().isEmpty()) {
+            return channel;
+        }
+        Metadata headers = new Metadata();
+        try {
+            headers.put(
+                    TOKEN,
+                    AuthGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(LOGIN_SECONDS, TimeUnit.SECONDS)
+                            .authenticate(login)
+                            .getToken());
+        } catch (StatusRuntimeException refusal) {
+            if (is(refusal, EtcdError.AUTH_NOT_ENABLED)) {
+                return channel; // as in etcd's clients
+            }
+            throw refusal;
+        }
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    @Override
+    public void close() {
+        if (connection != null) {
+            connection.shutdownNow();
+        }
+        connection = null;
+        authenticated = null;
+    }
+}

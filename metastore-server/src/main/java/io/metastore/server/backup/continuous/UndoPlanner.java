@@ -1,0 +1,52 @@
+package io.metastore.server.backup.continuous;
+
+import io.metastore.api.rpc.KeyValue;
+import io.metastore.api.rpc.RangeResponse;
+import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.ScratchEngine;
+import io.metastore.server.backup.undo.UndoPlan;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.mvcc.RangeQuery;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+
+/** Replays a backup to find the changes of one revision in a range of keys, and the later puts to those keys. */
+record UndoPlanner(long revision, KeyRange keys, Path scratchParent, Progress progress) {
+
+    /** The caller closes the plan. */
+    UndoPlan plan(History history) throws IOException {
+        Target.Point before = history.locate(new Target.BeforeRevision(revision));
+        long last = history.lastRevisionOf(before.span());
+        UndoPlan plan = new UndoPlan(scratchParent, revision, last, history.clusterIdsWith(before.span()));
+        try (ScratchEngine scratch = ScratchEngine.in(scratchParent);
+                Replay replay = new Replay(before.span(), before.position(), scratch, progress)) {
+            replay.visitChanges(revision, last, (changed, deleted, change) -> {
+                Key key = Key.of(change.getKey());
+                if (changed == revision && keys.contains(key)) {
+                    plan.add(previous(replay.state().store(), key), change);
+                } else if (!deleted) {
+                    plan.laterPut(key);
+                }
+            });
+            return plan;
+        } catch (IOException | RuntimeException failure) {
+            plan.close();
+            throw failure;
+        }
+    }
+
+    private KeyValue previous(MvccStore store, Key key) {
+        try {
+            ByteArrayOutputStream body = new ByteArrayOutputStream();
+            store.range(RangeQuery.of(KeyRange.ofKey(key), revision - 1)).body().writeTo(body);
+            RangeResponse found = RangeResponse.parseFrom(body.toByteArray());
+            return found.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : found.getKvs(0);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+}

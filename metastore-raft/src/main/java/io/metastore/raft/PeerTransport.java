@@ -1,6 +1,8 @@
 package io.metastore.raft;
 
 import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Named RPCs between members, with byte payloads. Members are identified by ID; the implementation handles addresses,
@@ -22,6 +24,11 @@ public interface PeerTransport {
         return false;
     }
 
+    /** The thread that handles all messages, if there is one. Raft runs short tasks and timers there to save hand-offs. */
+    default Optional<ScheduledExecutorService> eventLoop() {
+        return Optional.empty();
+    }
+
     /** Handles incoming requests. */
     interface Service {
 
@@ -34,6 +41,12 @@ public interface PeerTransport {
 
         /** Called when a connection will deliver no more requests. */
         void disconnected(String from);
+
+        /** A hint that a member has become reachable. Must not block. */
+        default void memberUp(long member) {}
+
+        /** A hint that a member has exited: its connections are closed, and it refuses new ones. Must not block. */
+        default void memberDown(long member) {}
     }
 
     /** Sends requests to peers. */
@@ -64,8 +77,21 @@ public interface PeerTransport {
 
     /** Receives the single response to a request. */
     interface Reply {
+        /** Ignores the outcome. A transport may send such a request one-way. */
+        Reply NONE = new Reply() {
+            @Override
+            public void answered(byte[] body) {}
+
+            @Override
+            public void failed(Exception why) {}
+        };
 
         void answered(byte[] body);
+
+        /** Like {@link #answered}, for a response that may wait briefly to share a packet with others. */
+        default void answeredLazily(byte[] body) {
+            answered(body);
+        }
 
         void failed(Exception why);
     }

@@ -4,7 +4,6 @@ import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.entity.EnumOutter;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.metastore.raft.internal.node.ApplyLoop;
 import io.metastore.raft.internal.node.DiskStallWatchdog;
@@ -33,10 +32,11 @@ import io.metastore.raft.internal.storage.JraftLogStorage;
 import io.metastore.raft.internal.storage.Vote;
 import io.metastore.raft.internal.storage.VoteStorage;
 import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
-import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
+import io.metastore.raft.internal.workaround.FastFailover;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftGlobals;
 import io.metastore.raft.internal.workaround.JraftSignal;
+import io.metastore.raft.internal.workaround.LeaderAppender;
 import io.metastore.raft.internal.workaround.LogTruncator;
 import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
 import io.metastore.raft.internal.workaround.PatchedNode;
@@ -102,6 +102,7 @@ public final class RaftNode implements AutoCloseable {
     private final SnapshotRateLimiter snapshotLimiter;
     private final LogTruncator logTruncator;
     private final CommitIndexBroadcaster commitBroadcaster;
+    private final LeaderAppender appender;
     private final AtomicLong inFlightBytes = new AtomicLong();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
@@ -183,14 +184,19 @@ public final class RaftNode implements AutoCloseable {
         threads = new RaftThreads(config.memberId(), fatal);
         node = new PatchedNode(config.group(), self);
         reconfiguration = new Reconfiguration(node, nodeStatus, config.memberId());
-        QuorumRounds rounds = new QuorumRounds(node, config.group(), nodeStatus, progress, threads.timer());
+        QuorumRounds rounds = new QuorumRounds(
+                node,
+                config.group(),
+                nodeStatus,
+                threads.node(),
+                config.transport().eventLoop().orElse(threads.timer()));
         reads = new ReadBarrier(
                 rounds,
                 threads.timer(),
                 config.readTimeout().toNanos(),
                 config.electionTimeout().toNanos());
-        commitBroadcaster = new CommitIndexBroadcaster(rounds, threads.timer());
-        progress.tell(commitBroadcaster::taken);
+        commitBroadcaster = CommitIndexBroadcaster.of(node);
+        appender = new LeaderAppender(node, threads.node(), commitBroadcaster::broadcast);
         snapshotFiles = new SnapshotFiles(
                 Directories.snapshot(config.dir()),
                 config.fsync(),
@@ -213,7 +219,9 @@ public final class RaftNode implements AutoCloseable {
         snapshotRefresh = new SnapshotRefresh(this::isSnapshotOutdated, snapshots::request, System::nanoTime);
         peerRequests = new PeerRequests(
                 node,
-                new FollowerReadIndexPolicy(node, progress)::decide,
+                config.transport().hasOwnThreads(),
+                new FastFailover(node, threads.node(), config.heartbeatInterval()),
+                reads::forgetConfirmation,
                 threads.names(),
                 snapshotLimiter,
                 threads.timer(),
@@ -243,13 +251,16 @@ public final class RaftNode implements AutoCloseable {
                 progress,
                 meter,
                 snapshotBackoff,
-                snapshotRefresh);
+                snapshotRefresh,
+                commitBroadcaster);
         options.setAppendEntriesExecutors(threads.senders());
         boolean initialized;
         try {
             NodeManager.getInstance().addAddress(self.getEndpoint());
             initialized = node.init(options);
             if (initialized) {
+                node.onApplied(reads::applied);
+                config.transport().eventLoop().ifPresent(node::scheduleHeartbeatsOn);
                 everyElectionTimeout(new StalledReplicatorWatchdog(node, threads::onSnapshotThread));
             }
         } catch (RuntimeException e) {
@@ -314,7 +325,7 @@ public final class RaftNode implements AutoCloseable {
         }
         ProposalClosure closure = new ProposalClosure(proposal, bytes, inFlightBytes);
         try {
-            node.apply(new Task(data, closure, proposal.expectedTerm()));
+            appender.append(new LeaderAppender.Append(data, proposal.expectedTerm(), closure, closure::fail));
         } catch (RuntimeException e) {
             closure.fail(new RaftException.OutcomeUnknown("the member is stopping", e));
         }
@@ -488,13 +499,6 @@ public final class RaftNode implements AutoCloseable {
     private final class Applied implements ApplyLoop.Listener {
 
         @Override
-        public void committed(long index, boolean awaited) {
-            if (nodeStatus.leadership().self() && !logStorage.isSoleVoter()) {
-                commitBroadcaster.committed(index, awaited);
-            }
-        }
-
-        @Override
         public void applied(long index, int entries, long bytes) {
             nodeStatus.applied(index);
             reads.applied(index);
@@ -506,11 +510,12 @@ public final class RaftNode implements AutoCloseable {
             nodeStatus.learn(now);
             machine.leadershipChanged(now);
             if (now.hasLeader()) {
+                reads.leaderChanged();
                 ready.complete(null);
             }
             if (now.ready()) {
-                // Broadcasts the commit of the new leader's first entry: configuration entries trigger no notification.
-                node.apply(new Task(ByteBuffer.allocate(0), null, now.term()));
+                // Records the new term in the state machine, which does not see configuration entries.
+                appender.append(new LeaderAppender.Append(ByteBuffer.allocate(0), now.term(), status -> {}, why -> {}));
             }
         }
     }

@@ -26,7 +26,7 @@ public final class ReadBarrier {
     private static final Logger log = LoggerFactory.getLogger(ReadBarrier.class);
 
     private static final long RETRY_MILLIS = 20;
-    private static final long SWEEP_MILLIS = 50;
+    private static final long SWEEP_MILLIS = 200;
     private static final int MAX_WAITING = 1 << 16;
     /** Small enough that time differences do not overflow. */
     private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
@@ -131,7 +131,7 @@ public final class ReadBarrier {
 
     /**
      * Like {@link #pass}, but only confirms leadership and does not wait for apply. A confirmation is reused for a
-     * quarter of the round timeout, because no new leader is elected that soon.
+     * quarter of the round timeout, or until a peer disconnects, so a successor may have been leader for that long.
      */
     public void confirmLead(Runnable ok, Consumer<RaftException> failed) {
         Runnable answered = () -> {
@@ -241,6 +241,23 @@ public final class ReadBarrier {
         next = round.reads;
         retrying = true;
         later(this::endRetry, RETRY_MILLIS);
+    }
+
+    /** Retries at once, because the previous leader may never respond. */
+    void leaderChanged() {
+        synchronized (lock) {
+            if (running != null) {
+                putBack(running);
+            }
+        }
+        later(this::endRetry, 0);
+    }
+
+    /** A closed connection can lead to an early election. */
+    void forgetConfirmation() {
+        synchronized (lock) {
+            answeredNanos = System.nanoTime() - roundTimeoutNanos;
+        }
     }
 
     private void endRetry() {

@@ -37,6 +37,7 @@ public final class LocalGroup implements AutoCloseable {
     private final Map<Long, CounterMachine> machines = new TreeMap<>();
     private final Map<Long, RaftNode> nodes = new TreeMap<>();
     public Duration electionTimeout = Duration.ofMillis(500);
+    Duration heartbeatInterval = Duration.ofMillis(50);
     long snapshotEvery;
     long snapshotEveryBytes;
     long acknowledged;
@@ -54,7 +55,7 @@ public final class LocalGroup implements AutoCloseable {
         return RaftConfig.of("local", id, ids, dirOf(id))
                 .withTransport(transport)
                 .withSegmentBytes(256 << 10)
-                .withTimeouts(electionTimeout, Duration.ofMillis(50))
+                .withTimeouts(electionTimeout, heartbeatInterval)
                 .withReadTimeout(Duration.ofSeconds(1))
                 .withSnapshotEvery(snapshotEvery, snapshotEveryBytes)
                 .withSnapshotBytesPerSecond(RaftConfig.MIN_SNAPSHOT_RATE);

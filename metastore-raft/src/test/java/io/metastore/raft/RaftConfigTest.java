@@ -37,6 +37,7 @@ class RaftConfigTest {
                 new PeerProgress(),
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
                 new InstallSnapshotBackoff(new ScheduledThreadPoolExecutor(1), () -> {}),
+                null,
                 null);
     }
 

@@ -2,6 +2,8 @@ package io.metastore.raft;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /** Gives each call between members to a test, which passes it on, fails it or keeps it. */
@@ -19,6 +21,8 @@ public final class Wiretap implements PeerTransport {
         }
     }
 
+    final Map<Long, Service> services = new ConcurrentHashMap<>();
+
     private final PeerTransport wires;
     private final Consumer<Call> listener;
 
@@ -30,6 +34,7 @@ public final class Wiretap implements PeerTransport {
 
     @Override
     public AutoCloseable listen(long self, Service service) throws IOException {
+        services.put(self, service);
         return wires.listen(self, service);
     }
 

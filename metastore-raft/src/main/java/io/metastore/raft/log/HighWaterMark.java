@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -30,11 +29,8 @@ final class HighWaterMark implements AutoCloseable {
     private final StableMark mark;
     private final Disk disk;
     private final Supplier<StableMark.Position> durable;
-    private final ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "raft-log-mark");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService writer = ChangeTimer.newExecutor("raft-log-mark");
+    private final ChangeTimer timer = new ChangeTimer(writer, PERIOD_MILLIS, this::update);
 
     private HighWaterMark(Path file, Disk disk, Supplier<StableMark.Position> durable) throws IOException {
         this.file = file;
@@ -73,8 +69,13 @@ final class HighWaterMark implements AutoCloseable {
         Disk.openOrCreate(file).close();
         disk.forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
         HighWaterMark started = new HighWaterMark(file, disk, durable);
-        var unused = started.writer.scheduleAtFixedRate(started::update, 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+        started.writer.execute(started::update);
         return started;
+    }
+
+    /** Call when the durable position has advanced. */
+    void changed() {
+        timer.changed();
     }
 
     private void update() {

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +41,7 @@ public final class SegmentedLog implements AutoCloseable {
     private final ScheduledExecutorService background;
     private final SegmentSupply supply;
     private final StableMark stableMark;
+    private final ChangeTimer stableMarkTimer;
     private @Nullable HighWaterMark highWaterMark;
 
     /** Guards the index; not held during file writes. */
@@ -87,6 +87,7 @@ public final class SegmentedLog implements AutoCloseable {
         this.index = recovered.index();
         this.active = index.active();
         this.durable = positionNow();
+        this.stableMarkTimer = new ChangeTimer(background, STABLE_MARK_PERIOD_MILLIS, this::noteStable);
     }
 
     /**
@@ -98,11 +99,7 @@ public final class SegmentedLog implements AutoCloseable {
     public static SegmentedLog open(Path dir, LogOptions options, boolean mustExist) throws IOException {
         Disk disk = new Disk(options.fsync(), options.observer());
         Disk.createDirectories(dir);
-        ScheduledExecutorService background = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "raft-log-files");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ScheduledExecutorService background = ChangeTimer.newExecutor("raft-log-files");
         StableMark mark = null;
         LogRecovery recovery = new LogRecovery(dir);
         try {
@@ -169,12 +166,8 @@ public final class SegmentedLog implements AutoCloseable {
             control(Frame.Type.MARK, index.last());
         }
         supply.retire(index.takeDead());
-        if (options.fsync()) {
-            var unused = background.scheduleWithFixedDelay(
-                    this::noteStable, STABLE_MARK_PERIOD_MILLIS, STABLE_MARK_PERIOD_MILLIS, TimeUnit.MILLISECONDS);
-            if (options.highWaterMark() != null) {
-                highWaterMark = HighWaterMark.start(options.highWaterMark(), disk, () -> durable);
-            }
+        if (options.fsync() && options.highWaterMark() != null) {
+            highWaterMark = HighWaterMark.start(options.highWaterMark(), disk, () -> durable);
         }
     }
 
@@ -492,6 +485,12 @@ public final class SegmentedLog implements AutoCloseable {
         synchronized (progress) {
             durable = positionNow();
             progress.notifyAll();
+        }
+        if (options.fsync()) {
+            stableMarkTimer.changed();
+        }
+        if (highWaterMark != null) {
+            highWaterMark.changed();
         }
     }
 

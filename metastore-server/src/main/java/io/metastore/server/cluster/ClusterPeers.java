@@ -77,7 +77,7 @@ public final class ClusterPeers {
                         dialer,
                         maxMessageBytes(config),
                         threadPrefix,
-                        timer,
+                        config.electionTimeout(),
                         onRemoved),
                 new View(bootstrap.identity().clusterId(), members, dataLoss));
         PeerUrlFile file = new PeerUrlFile(config.dataDir().resolve("member").resolve("peers"), bootstrap.identity());

@@ -1,15 +1,22 @@
 package io.metastore.server.peer;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerGrpc;
+import java.io.IOException;
+import java.net.ConnectException;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +34,9 @@ public final class PeerDiscovery {
     private static final Duration NEEDED_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration PAUSE = Duration.ofMillis(50);
+
+    /** A rare form of certificate can fail one handshake on each side, which then changes its TLS provider. */
+    private static final int TLS_ATTEMPTS = 3;
 
     private PeerDiscovery() {}
 
@@ -61,25 +71,78 @@ public final class PeerDiscovery {
             PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> wanted, Duration timeout) {
         Optional<MembersResponse> last = Optional.empty();
         for (URI url : urls) {
-            ManagedChannel channel = dialer.channelTo(url)
-                    .maxInboundMessageSize(MAX_ANSWER_BYTES)
-                    .build();
             try {
-                MembersResponse answer = PeerGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-                        .members(MembersRequest.getDefaultInstance());
+                MembersResponse answer =
+                        fetch(dialer, url, timeout, "https".equals(url.getScheme()) ? TLS_ATTEMPTS : 1);
                 if (answer.getMembersCount() > 0) {
                     last = Optional.of(answer);
                     if (wanted.test(answer)) {
                         return last;
                     }
                 }
-            } catch (StatusRuntimeException failure) {
+            } catch (StatusRuntimeException | ExecutionException | TimeoutException | IOException failure) {
                 LOG.debug("cannot fetch the member list url={}", url, failure);
-            } finally {
-                channel.shutdownNow();
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                break;
             }
         }
         return last;
+    }
+
+    private static MembersResponse fetch(PeerDialer dialer, URI url, Duration timeout, int attempts)
+            throws ExecutionException, InterruptedException, TimeoutException, IOException {
+        try (PeerLoop loop = new PeerLoop("metastore-discovery-")) {
+            Response response = new Response();
+            new FramedStream(loop, MAX_ANSWER_BYTES, Frame.of(Frame.MEMBERS, 0, Frame.EMPTY), response)
+                    .dial(dialer, url);
+            return MembersResponse.parseFrom(response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
+        } catch (ExecutionException failure) {
+            if (Status.fromThrowable(failure).equals(FramedStream.NEEDS_GRPC)) {
+                return fetchByGrpc(dialer, url, timeout);
+            }
+            Throwable cause = Status.fromThrowable(failure).getCause();
+            if (attempts > 1 && !(cause instanceof ConnectException || cause instanceof UnknownHostException)) {
+                return fetch(dialer, url, timeout, attempts - 1);
+            }
+            throw failure;
+        }
+    }
+
+    private static MembersResponse fetchByGrpc(PeerDialer dialer, URI url, Duration timeout) {
+        ManagedChannel channel =
+                dialer.channelTo(url).maxInboundMessageSize(MAX_ANSWER_BYTES).build();
+        try {
+            return PeerGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                    .members(MembersRequest.getDefaultInstance());
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static final class Response implements PeerStream.Events {
+        private final CompletableFuture<byte[]> body = new CompletableFuture<>();
+
+        @Override
+        public void opened() {}
+
+        @Override
+        public void progressed() {}
+
+        @Override
+        public void answered(long id, byte[] bytes) {
+            body.complete(bytes);
+        }
+
+        @Override
+        public void failed(long id, PeerException why) {
+            body.completeExceptionally(why);
+        }
+
+        @Override
+        public void closed(Status status, boolean refused) {
+            body.completeExceptionally(status.asException());
+        }
     }
 }

@@ -1,11 +1,14 @@
 package io.metastore.server.peer;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.grpc.Metadata;
 import io.metastore.server.config.HostPort;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +45,28 @@ record PeerHeaders(long clusterId, long from, long to, List<URI> fromUrls, boole
             metadata.put(TO_HAS_SERVED, "true");
         }
         return metadata;
+    }
+
+    /** Encodes the metadata as lines of {@code name=value}. */
+    byte[] toBytes() {
+        Metadata metadata = toMetadata();
+        return metadata.keys().stream()
+                .map(name -> name + "=" + metadata.get(key(name)))
+                .collect(Collectors.joining("\n"))
+                .getBytes(US_ASCII);
+    }
+
+    /** Null if anything is missing or malformed. Unknown names are ignored. */
+    static @Nullable PeerHeaders read(byte[] bytes) {
+        Metadata metadata = new Metadata();
+        for (String line : new String(bytes, US_ASCII).split("\n", -1)) {
+            for (Metadata.Key<String> key : List.of(CLUSTER, FROM, TO, FROM_URLS, TO_HAS_SERVED)) {
+                if (line.startsWith(key.name() + "=")) {
+                    metadata.put(key, line.substring(key.name().length() + 1));
+                }
+            }
+        }
+        return read(metadata);
     }
 
     /** Null if anything is missing or malformed. */

@@ -1,109 +1,81 @@
 package io.metastore.server.peer;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Status;
-import io.metastore.api.peer.PeerAnswer;
-import io.metastore.api.peer.PeerCall;
-import io.metastore.api.peer.PeerGrpc;
 import io.metastore.raft.PeerTransport;
 import java.net.ConnectException;
 import java.net.URI;
-import java.util.ArrayList;
-import java.util.Iterator;
+import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outbound link to one peer: two streams, both reopened when either breaks. Log entries have their own stream and
- * connection. Otherwise they would delay heartbeats, reads and lease renewals on a slow network, and a busy cluster
- * would lose its leader (etcd: rafthttp/stream.go).
+ * The outbound link to one peer: two connections, both reopened when either closes or goes silent. Log entries have
+ * their own connection. Otherwise they would delay heartbeats, reads and lease renewals on a slow network, and a busy
+ * cluster would lose its leader (etcd: rafthttp/stream.go). Thread-safe.
  *
- * <p>The link goes from DOWN to CONNECTING when {@link #tick} finds an address, to UP when the peer accepts both
- * handshakes, and to DOWN when a stream closes. Requests are sent only while UP. Responses arrive on the outbound loop.
- *
- * <p>The second stream opens after the first is accepted, so a failed attempt costs one connection. etcd's test proxy
+ * <p>The second connection opens after the first is accepted, so a failed attempt costs one connection. etcd's test proxy
  * stops forwarding after sixteen failed connections (etcd: pkg/proxy/server.go, errc).
  */
 final class PeerLink implements AutoCloseable {
-    private static final String CLOSED_LOCALLY = "closed";
+    private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+    private static final long FIRST_PAUSE_NANOS = SECOND / 20;
+    private static final long MAX_PAUSE_NANOS = SECOND;
+    private static final long MIN_CONNECT_NANOS = 3 * SECOND;
+    private static final long MIN_SILENCE_NANOS = 2 * SECOND;
+    /** The silence timeout doubles when a connection younger than this exceeds it, which prevents reconnect storms. */
+    private static final long STABLE_NANOS = 30 * SECOND;
 
-    private static final long FIRST_PAUSE_NANOS = 50_000_000L;
-    private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
-    /** The connection is considered dead if requests time out with no response for this long. */
-    private static final long SILENCE_NANOS = 3_000_000_000L;
+    private static final int MAX_DOUBLINGS = 2;
+    /** gRPC reports no progress within a request, so its timeout allows for sending at this rate. */
+    private static final long SLOW_LINK_BYTES_PER_SECOND = 128 << 10;
 
-    /** For each of the two streams. */
-    private static final long CONNECT_NANOS = 3_000_000_000L;
-
-    private enum State {
-        DOWN,
-        CONNECTING,
-        UP,
-        CLOSED
-    }
+    private static final long MAX_SENDING_NANOS = 15 * SECOND;
 
     /** Services that the network provides to its links. */
     interface Owner {
+        List<URI> addressesOf(long member);
 
-        PeerHeaders headersTo(long member);
-
-        ManagedChannel channelTo(URI url);
+        /** Starts connecting, with gRPC or the framed protocol. */
+        PeerStream open(long member, URI url, boolean grpc, PeerStream.Events events);
 
         String nameOf(long member);
+
+        /** The link came up, or an attempt was refused. */
+        void changed(long member);
 
         /** A peer reported that this member was removed. */
         void removed();
     }
 
-    private record Pending(PeerTransport.Reply reply, Outbound stream, int bytes, long deadlineNanos) {}
-
     private final long member;
-    private final Supplier<List<URI>> addresses;
     private final Owner owner;
-    private final long maxPendingBytes;
+    private final PeerLoop loop;
+    private final long silenceNanos;
     private final PeerTraffic traffic;
-    private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
-    private final AtomicLong nextId = new AtomicLong();
-    private final Object lock = new Object();
 
-    @GuardedBy("lock")
-    private State state = State.DOWN;
-
-    /** The entry stream and, once it is accepted, the general stream; empty while DOWN. */
-    @GuardedBy("lock")
-    private List<Outbound> streams = List.of();
-
-    @GuardedBy("lock")
-    private int attempts;
-
-    @GuardedBy("lock")
-    private long tryAtNanos = System.nanoTime();
-
-    @GuardedBy("lock")
-    private long sinceNanos = System.nanoTime();
-
-    @GuardedBy("lock")
-    private final PeerStateLog log;
+    // Written under this object's lock.
+    /** The entry connection and, once it is accepted, the general connection. Empty between attempts. */
+    private volatile List<Connection> connections = List.of();
 
     private volatile boolean up;
-    private volatile long answeredNanos;
+    private volatile boolean refused;
 
-    PeerLink(long member, Supplier<List<URI>> addresses, Owner owner, long maxPendingBytes, PeerTraffic traffic) {
+    // Guarded by this.
+    private final PeerStateLog log;
+    private boolean closed;
+    private boolean hasFailed;
+    private int attempts;
+    private int doublings;
+    private long tryAtNanos = System.nanoTime();
+    private long sinceNanos = System.nanoTime();
+
+    PeerLink(long member, Owner owner, PeerLoop loop, Duration electionTimeout, PeerTraffic traffic) {
         this.member = member;
-        this.addresses = addresses;
         this.owner = owner;
-        this.maxPendingBytes = maxPendingBytes;
+        this.loop = loop;
+        this.silenceNanos = Math.max(MIN_SILENCE_NANOS, 2 * electionTimeout.toNanos());
         this.traffic = traffic;
         this.log = new PeerStateLog(member, () -> owner.nameOf(member));
     }
@@ -112,249 +84,213 @@ final class PeerLink implements AutoCloseable {
         return up;
     }
 
-    /** When the current connection was established; empty if there is none. */
-    @Nullable
-    Long upSinceNanos() {
-        synchronized (lock) {
-            return state == State.UP ? sinceNanos : null;
-        }
+    /** Whether the peer's address refused the latest attempt. */
+    boolean isRefused() {
+        return refused;
     }
 
-    boolean awaitUp(long timeoutMillis) throws InterruptedException {
-        long deadline = System.nanoTime() + timeoutMillis * 1_000_000;
-        tick(System.nanoTime());
-        synchronized (lock) {
-            // Give up after one refused attempt: the caller may be delaying an election.
-            while (state == State.CONNECTING || (state == State.DOWN && attempts == 0)) {
-                long left = deadline - System.nanoTime();
-                if (left <= 0) {
-                    return false;
-                }
-                lock.wait(left / 1_000_000 + 1);
-            }
-            return state == State.UP;
-        }
+    /** When the link came up; null if it is down. */
+    synchronized @Nullable Long upSinceNanos() {
+        return up ? sinceNanos : null;
     }
 
-    /** @param withEntries whether to use the entry stream */
+    /** Waits only for the first attempt of a new link, because the caller may be delaying an election. */
+    synchronized boolean awaitUp(long timeoutMillis) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        while (!up && !hasFailed && !loop.events().inEventLoop() && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return up;
+    }
+
+    /** @param withEntries whether to use the entry connection */
     void call(String method, byte[] body, boolean withEntries, long timeoutMillis, PeerTransport.Reply reply) {
-        if (!up) {
-            notSent(reply, String.format(Locale.ROOT, "no connection to member %x", member));
+        List<Connection> open = connections;
+        if (up && open.size() == 2 && open.get(withEntries ? 0 : 1).calls.send(method, body, timeoutMillis, reply)) {
+            traffic.sent(Frame.HEADER_BYTES + body.length);
             return;
         }
-        long id = nextId.incrementAndGet();
-        PeerCall message = PeerCall.newBuilder()
-                .setId(id)
-                .setMethod(method)
-                .setBody(UnsafeByteOperations.unsafeWrap(body))
-                .setBodyCrc32C(PeerListener.crc32c(body))
-                .build();
-        long now = System.nanoTime();
-        Outbound stream;
-        synchronized (lock) {
-            stream = state == State.UP ? streams.get(withEntries ? 0 : 1) : null;
-            if (stream != null && stream.hasRoom()) {
-                stream.pendingBytes.addAndGet(body.length);
-                pending.put(id, new Pending(reply, stream, body.length, now + timeoutMillis * 1_000_000));
-                stream.call.sendMessage(message);
-                traffic.sent(message.getSerializedSize());
-                return;
-            }
-        }
-        notSent(
+        fail(
                 reply,
-                stream == null
-                        ? String.format(Locale.ROOT, "no connection to member %x", member)
-                        : "too many requests in flight");
+                new PeerException(
+                        PeerException.Kind.NOT_SENT,
+                        up ? "too many requests in flight" : "no connection to member " + Long.toHexString(member)));
     }
 
-    private void notSent(PeerTransport.Reply reply, String why) {
+    private void fail(PeerTransport.Reply reply, Exception why) {
         traffic.notSent(1);
-        reply.failed(new PeerException(PeerException.Kind.NOT_SENT, why));
+        reply.failed(why);
     }
 
-    /** Called every few milliseconds to reconnect and to time out requests. */
+    /** Times out requests, attempts and silent connections. Called on the event loop every {@link Liveness#TICK}. */
     void tick(long nowNanos) {
-        connectIfDue(nowNanos);
-        boolean late = false;
-        for (Iterator<Map.Entry<Long, Pending>> calls = pending.entrySet().iterator(); calls.hasNext(); ) {
-            Map.Entry<Long, Pending> each = calls.next();
-            if (nowNanos - each.getValue().deadlineNanos() >= 0) {
-                Pending gaveUp = take(each.getKey());
-                if (gaveUp != null) {
-                    late = true;
-                    gaveUp.stream().overdueBytes.addAndGet(gaveUp.bytes());
-                    traffic.notSent(1);
-                    gaveUp.reply()
-                            .failed(new TimeoutException(
-                                    String.format(Locale.ROOT, "no response from member %x", member)));
-                }
+        for (Connection connection : connections) {
+            for (PeerTransport.Reply late : connection.calls.takeExpired(nowNanos)) {
+                fail(late, new TimeoutException("no response from member " + Long.toHexString(member)));
             }
         }
-        if (late && nowNanos - answeredNanos > SILENCE_NANOS) {
-            end(null, "peer stopped responding");
-        }
-    }
-
-    private void connectIfDue(long nowNanos) {
-        synchronized (lock) {
-            if (state == State.CONNECTING && nowNanos - sinceNanos > CONNECT_NANOS) {
-                endLocked("connect timed out");
-            }
-            if (state != State.DOWN || nowNanos - tryAtNanos < 0) {
-                return;
-            }
-            List<URI> urls = addresses.get();
-            if (urls.isEmpty()) {
-                return;
-            }
-            URI url = urls.get(attempts++ % urls.size());
-            state = State.CONNECTING;
-            sinceNanos = nowNanos;
-            streams = List.of(new Outbound(url));
-            streams.get(0).start();
-        }
-    }
-
-    private @Nullable Pending take(long id) {
-        Pending taken = pending.remove(id);
-        if (taken != null) {
-            taken.stream().pendingBytes.addAndGet(-taken.bytes());
-        }
-        return taken;
-    }
-
-    /** Closes a dead or unwanted connection; the link reconnects later. */
-    void reset() {
-        end(null, "reset");
-    }
-
-    private void end(@Nullable Outbound ofStream, String why) {
-        synchronized (lock) {
-            if (state == State.CLOSED || (ofStream != null && !streams.contains(ofStream))) {
-                return;
-            }
-            endLocked(why);
-        }
-        failPending(why);
-    }
-
-    @GuardedBy("lock")
-    private void endLocked(String why) {
-        if (!why.equals(CLOSED_LOCALLY)) {
+        synchronized (this) {
             if (up) {
-                log.disconnected(streams.get(0).url, why);
-            } else if (!streams.isEmpty()) {
-                log.connectFailed(streams.get(0).url, why);
+                checkLiveness(nowNanos);
+            } else if (connections.isEmpty()) {
+                connectIfDue();
+            } else if (nowNanos - sinceNanos > Math.max(MIN_CONNECT_NANOS, silenceNanos)) {
+                end("connect timed out");
             }
         }
-        if (up) {
-            traffic.disconnected();
-        } else if (state == State.CONNECTING) {
-            traffic.notSent(1); // callers check for a connection before sending
-        }
-        up = false;
-        state = State.DOWN;
-        List<Outbound> ended = streams;
-        streams = List.of(); // first, because a cancelled stream can report its close inline
-        ended.forEach(stream -> stream.cancel(why));
-        sinceNanos = System.nanoTime();
-        lock.notifyAll();
-        tryAtNanos = sinceNanos + Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS * Math.max(1, attempts));
     }
 
-    private void failPending(String why) {
-        for (long id : new ArrayList<>(pending.keySet())) {
-            Pending lost = take(id);
-            if (lost != null) {
-                traffic.notSent(1);
-                lost.reply().failed(new ConnectException(String.format(Locale.ROOT, "member %x: %s", member, why)));
+    private void checkLiveness(long nowNanos) {
+        if (nowNanos - sinceNanos > STABLE_NANOS) {
+            doublings = 0;
+        }
+        for (Connection connection : connections) {
+            if (connection.liveness.tick(!connection.calls.isEmpty())) {
+                connection.calls.ping();
+            }
+            if (connection.liveness.silentNanos() >= (silenceNanos << doublings) + connection.sendingNanos()) {
+                doublings = Math.min(MAX_DOUBLINGS, doublings + 1);
+                end("peer stopped responding");
+                return;
             }
         }
+    }
+
+    /** Skips the backoff, because the peer has shown that it is running or has a new address. */
+    synchronized void connectNow() {
+        refused = false;
+        tryAtNanos = System.nanoTime();
+        loop.execute(this::connectIfDue);
+    }
+
+    /** Runs on the event loop, so that a connection gets no event before it is listed. */
+    private synchronized void connectIfDue() {
+        if (closed || !connections.isEmpty() || System.nanoTime() - tryAtNanos < 0) {
+            return;
+        }
+        List<URI> urls = owner.addressesOf(member);
+        if (!urls.isEmpty()) {
+            sinceNanos = System.nanoTime();
+            connections = List.of(new Connection(urls.get(attempts++ % urls.size()), false));
+        }
+    }
+
+    /** Closes unwanted connections; the link reconnects later. */
+    synchronized void reset() {
+        end("reset");
     }
 
     @Override
-    public void close() {
-        synchronized (lock) {
-            endLocked(CLOSED_LOCALLY);
-            state = State.CLOSED;
-            lock.notifyAll();
-        }
-        failPending(CLOSED_LOCALLY);
+    public synchronized void close() {
+        closed = true;
+        end("closed");
     }
 
-    /** One of the streams, with its connection. */
-    private final class Outbound extends ClientCall.Listener<PeerAnswer> {
+    private void end(String why) {
+        List<Connection> ended = connections;
+        if (!closed && up) {
+            log.disconnected(ended.get(0).url, why);
+        } else if (!closed && !ended.isEmpty()) {
+            log.connectFailed(ended.get(0).url, why);
+        }
+        if (up) {
+            traffic.disconnected();
+        } else if (!ended.isEmpty()) {
+            traffic.notSent(1); // callers check for a connection before sending
+        }
+        // An immediate attempt reveals whether the peer has exited.
+        long pause = up && System.nanoTime() - sinceNanos > MAX_PAUSE_NANOS
+                ? 0
+                : Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS * Math.max(1, attempts));
+        up = false;
+        refused = false;
+        hasFailed = true;
+        connections = List.of();
+        notifyAll();
+        for (Connection connection : ended) {
+            List<PeerTransport.Reply> lost = connection.calls.close();
+            Exception failure = new ConnectException("member " + Long.toHexString(member) + ": " + why);
+            loop.execute(() -> lost.forEach(reply -> fail(reply, failure)));
+        }
+        tryAtNanos = System.nanoTime() + pause;
+        loop.schedule(this::connectIfDue, pause);
+    }
+
+    private synchronized void accepted(Connection connection) {
+        if (up || !connections.contains(connection)) {
+            return;
+        }
+        sinceNanos = System.nanoTime();
+        refused = false;
+        if (connections.size() == 1) {
+            connections = List.of(connection, new Connection(connection.url, connection.grpc));
+            return;
+        }
+        attempts = 0;
+        log.connected(connection.url, connection.grpc ? "grpc" : "framed");
+        up = true;
+        traffic.connected();
+        notifyAll();
+        loop.execute(() -> owner.changed(member));
+    }
+
+    private synchronized void lost(Connection connection, Status status, boolean wasRefused) {
+        if (!connections.contains(connection)) {
+            return;
+        }
+        if (status.equals(FramedStream.NEEDS_GRPC) && connections.size() == 1) {
+            connections = List.of(new Connection(connection.url, true));
+            sinceNanos = System.nanoTime();
+            return;
+        }
+        end(PeerStateLog.causeOf(status));
+        if (wasRefused) {
+            refused = true;
+            loop.execute(() -> owner.changed(member));
+        }
+    }
+
+    private final class Connection implements PeerStream.Events {
         private final URI url;
-        private final ManagedChannel channel;
-        private final ClientCall<PeerCall, PeerAnswer> call;
-        private final AtomicLong pendingBytes = new AtomicLong();
-        /** Bytes of timed-out requests. On a slow network they are still queued and hold memory. */
-        private final AtomicLong overdueBytes = new AtomicLong();
+        private final boolean grpc;
+        private final Liveness liveness = new Liveness();
+        private final PendingCalls calls;
 
-        Outbound(URI url) {
+        Connection(URI url, boolean grpc) {
             this.url = url;
-            this.channel = owner.channelTo(url);
-            this.call = channel.newCall(PeerGrpc.getConnectMethod(), CallOptions.DEFAULT);
+            this.grpc = grpc;
+            this.calls = new PendingCalls(owner.open(member, url, grpc, this));
         }
 
-        void start() {
-            call.start(this, owner.headersTo(member).toMetadata());
-            call.request(Integer.MAX_VALUE);
-        }
-
-        boolean hasRoom() {
-            if (overdueBytes.get() > 0 && call.isReady()) { // the send queue is empty
-                overdueBytes.set(0);
-            }
-            return pendingBytes.get() + overdueBytes.get() <= maxPendingBytes;
-        }
-
-        void cancel(String why) {
-            call.cancel(why, null);
-            channel.shutdownNow();
+        long sendingNanos() {
+            return grpc ? Math.min(MAX_SENDING_NANOS, calls.heldBytes() * SECOND / SLOW_LINK_BYTES_PER_SECOND) : 0;
         }
 
         @Override
-        public void onHeaders(Metadata headers) {
-            synchronized (lock) {
-                if (!streams.contains(this)) {
-                    return;
-                }
-                sinceNanos = System.nanoTime();
-                if (streams.size() == 1) {
-                    streams = List.of(this, new Outbound(url));
-                    streams.get(1).start();
-                    return;
-                }
-                state = State.UP;
-                answeredNanos = sinceNanos;
-                attempts = 0;
-                log.connected(url);
-                up = true;
-                traffic.connected();
-                lock.notifyAll();
-            }
+        public void opened() {
+            accepted(this);
         }
 
         @Override
-        public void onMessage(PeerAnswer answer) {
-            answeredNanos = System.nanoTime();
-            traffic.received(answer.getSerializedSize());
-            Pending waiting = take(answer.getId());
-            if (waiting == null) {
-                return; // the request has timed out
-            }
-            if (answer.hasFailure()) {
-                waiting.reply().failed(PeerException.of(answer.getFailure()));
-            } else {
-                waiting.reply().answered(answer.getBody().toByteArray());
-            }
+        public void progressed() {
+            liveness.progressed();
         }
 
         @Override
-        public void onClose(Status status, Metadata trailers) {
-            end(this, PeerStateLog.causeOf(status));
+        public void answered(long id, byte[] body) {
+            traffic.received(Frame.HEADER_BYTES + body.length);
+            calls.take(id).answered(body);
+        }
+
+        @Override
+        public void failed(long id, PeerException why) {
+            traffic.received(Frame.HEADER_BYTES);
+            calls.take(id).failed(why);
+        }
+
+        @Override
+        public void closed(Status status, boolean wasRefused) {
+            lost(this, status, wasRefused);
             if (status.getCode() == Status.Code.PERMISSION_DENIED
                     && PeerListener.REMOVED.equals(status.getDescription())) {
                 owner.removed();

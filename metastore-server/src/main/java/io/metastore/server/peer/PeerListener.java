@@ -1,29 +1,22 @@
 package io.metastore.server.peer;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Metadata;
 import io.grpc.Server;
-import io.grpc.ServerCall;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
-import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
-import io.metastore.api.peer.PeerAnswer;
-import io.metastore.api.peer.PeerCall;
-import io.metastore.api.peer.PeerGrpc;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
 import io.metastore.server.tls.ServerTls;
 import io.metastore.server.transport.ConnectionLimit;
 import io.metastore.server.transport.FileDescriptorQuota;
-import io.metastore.server.transport.GrpcNegotiation;
 import io.metastore.server.transport.ProtocolDetector;
 import io.metastore.server.transport.RejectedConnections;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.ArrayList;
@@ -34,14 +27,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The peer port: receives requests on the inbound loop and dispatches them.
+ * The peer port: accepts the connections of both peer protocols.
  *
  * <p>Rejects a stream before its first request if the cluster or member ID is wrong, or the caller is removed and no
  * longer needed. A stream whose pending requests exceed a byte limit is closed; the peer reconnects.
@@ -55,11 +46,8 @@ final class PeerListener implements AutoCloseable {
     static final String CLUSTER_MISMATCH = "cluster ID mismatch";
 
     private static final int MAX_REFUSED_CALLERS = 64;
-    private static final int MAX_METADATA_BYTES = 16 << 10;
+    static final int MAX_HANDSHAKE_BYTES = 16 << 10;
     private static final int MAX_STREAMS_PER_CONNECTION = 16;
-    private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
-    /** Every client of a follower can have a lease renewal pending while the leader stalls. */
-    private static final int MAX_UNANSWERED_CALLS = 1 << 18;
 
     /** Handles requests. */
     interface Target {
@@ -82,7 +70,9 @@ final class PeerListener implements AutoCloseable {
     private final long maxUnansweredBytes;
     private final ClusterView cluster;
     private final Target target;
-    private final Set<Inbound> streams = ConcurrentHashMap.newKeySet();
+    private final Map<InboundStream.Wire, Caller> streams = new ConcurrentHashMap<>();
+    /** All framed connections, which gRPC's shutdown does not close. */
+    private final ChannelGroup framed = new DefaultChannelGroup("framed", ImmediateEventExecutor.INSTANCE, true);
     /** Removed members that are still accepted. */
     private final Set<Long> kept = ConcurrentHashMap.newKeySet();
     /** Removed members that are rejected. */
@@ -105,7 +95,7 @@ final class PeerListener implements AutoCloseable {
      *
      * @throws IOException if an address cannot be bound; nothing is left open then
      */
-    void listen(List<Listener> listeners, @Nullable ServerTls tls, PeerLoops loops, int maxMessageBytes)
+    void listen(List<Listener> listeners, @Nullable ServerTls tls, PeerLoop loop, int maxMessageBytes)
             throws IOException {
         RejectedConnections rejected = new RejectedConnections("peer");
         ConnectionLimit limit = new ConnectionLimit(FileDescriptorQuota.PEERS.connections());
@@ -113,28 +103,32 @@ final class PeerListener implements AutoCloseable {
             for (Listener listener : listeners) {
                 ProtocolDetector.Offer offer =
                         new ProtocolDetector.Offer(listener.plain(), listener.tls() ? tls : null, null, rejected);
+                PeerNegotiation negotiation = new PeerNegotiation(offer, (channel, timeout) -> {
+                    framed.add(channel);
+                    return new FramedInbound(channel, this, loop, maxMessageBytes, timeout);
+                });
                 servers.add(NettyServerBuilder.forAddress(
-                                listener.address(), InternalNettyServerCredentials.create(new GrpcNegotiation(offer)))
+                                listener.address(), InternalNettyServerCredentials.create(negotiation))
                         // ProtocolDetector has deadlines of its own.
                         .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
-                        .bossEventLoopGroup(loops.inbound())
-                        .workerEventLoopGroup(loops.inbound())
+                        .bossEventLoopGroup(loop.events())
+                        .workerEventLoopGroup(loop.events())
                         .channelFactory(() -> {
-                            ServerChannel socket = loops.newServerChannel();
+                            ServerChannel socket = loop.newServerChannel();
                             socket.pipeline().addLast(limit);
                             return socket;
                         })
                         .directExecutor()
                         .withChildOption(ChannelOption.TCP_NODELAY, true)
-                        .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                        .initialFlowControlWindow(GrpcStream.FLOW_CONTROL_WINDOW_BYTES)
                         .maxInboundMessageSize(maxMessageBytes)
-                        .maxInboundMetadataSize(MAX_METADATA_BYTES)
+                        .maxInboundMetadataSize(MAX_HANDSHAKE_BYTES)
                         .maxConcurrentCallsPerConnection(MAX_STREAMS_PER_CONNECTION)
                         .permitKeepAliveTime(5, TimeUnit.SECONDS)
                         .permitKeepAliveWithoutCalls(true)
                         .keepAliveTime(10, TimeUnit.SECONDS)
                         .keepAliveTimeout(5, TimeUnit.SECONDS)
-                        .addService(definition())
+                        .addService(GrpcInbound.service(this))
                         .build()
                         .start());
             }
@@ -150,50 +144,37 @@ final class PeerListener implements AutoCloseable {
                 .toList();
     }
 
-    static int crc32c(byte[] body) {
-        CRC32C crc = new CRC32C();
-        crc.update(body, 0, body.length);
-        return (int) crc.getValue();
+    MembersResponse members() {
+        return cluster.members();
     }
 
-    private ServerServiceDefinition definition() {
-        return ServerServiceDefinition.builder(PeerGrpc.getServiceDescriptor())
-                .addMethod(PeerGrpc.getConnectMethod(), this::connect)
-                .addMethod(PeerGrpc.getMembersMethod(), (call, headers) -> members(call, cluster::members))
-                .build();
-    }
-
-    private static ServerCall.Listener<MembersRequest> members(
-            ServerCall<MembersRequest, MembersResponse> call, Supplier<MembersResponse> members) {
-        call.request(2);
-        return new ServerCall.Listener<>() {
-            @Override
-            public void onHalfClose() {
-                call.sendHeaders(new Metadata());
-                call.sendMessage(members.get());
-                call.close(Status.OK, new Metadata());
-            }
-        };
-    }
-
-    private ServerCall.Listener<PeerCall> connect(ServerCall<PeerCall, PeerAnswer> call, Metadata metadata) {
-        PeerHeaders headers = PeerHeaders.read(metadata);
+    /** Completes a handshake. Returns null, and closes the connection, if the caller is refused. */
+    @Nullable
+    InboundStream admit(@Nullable PeerHeaders headers, InboundStream.Wire wire) {
         Status refusal = refusalOf(headers);
         if (headers == null || refusal != null) {
             logRefusal(headers, refusal == null ? Status.INTERNAL : refusal);
-            call.close(refusal == null ? Status.INTERNAL : refusal, new Metadata());
-            return new ServerCall.Listener<>() {};
+            wire.close(refusal == null ? Status.INTERNAL : refusal);
+            return null;
         }
         Caller caller = new Caller(
                 headers.from(), String.format(Locale.ROOT, "%x/%d", headers.from(), connections.incrementAndGet()));
         lastRefusals.remove(headers.from());
+        streams.put(wire, caller);
         target.connected(headers);
-        Inbound stream = new Inbound(caller, call, target.trafficWith(caller.member()));
-        streams.add(stream);
-        // Send the headers before any response: they complete the handshake.
-        call.sendHeaders(new Metadata());
-        call.request(1);
-        return stream;
+        wire.accept();
+        return new InboundStream(caller, wire, target, maxUnansweredBytes);
+    }
+
+    void closed(InboundStream.Wire wire) {
+        Caller caller = streams.remove(wire);
+        if (caller != null) {
+            target.disconnected(caller);
+        }
+    }
+
+    void tick() {
+        streams.keySet().forEach(InboundStream.Wire::tick);
     }
 
     /**
@@ -258,7 +239,7 @@ final class PeerListener implements AutoCloseable {
     }
 
     boolean hasStreamOf(long member) {
-        return streams.stream().anyMatch(stream -> stream.caller.member() == member);
+        return streams.values().stream().anyMatch(caller -> caller.member() == member);
     }
 
     /** Keeps accepting a removed member until it is explicitly rejected. */
@@ -269,16 +250,17 @@ final class PeerListener implements AutoCloseable {
     /** Closes a removed member's streams and rejects new ones. */
     void refuse(long member) {
         refused.add(member);
-        streams.forEach(stream -> {
-            if (stream.caller.member() == member) {
-                stream.end(Status.PERMISSION_DENIED.withDescription(REMOVED));
+        streams.forEach((wire, caller) -> {
+            if (caller.member() == member) {
+                wire.close(Status.PERMISSION_DENIED.withDescription(REMOVED));
             }
         });
     }
 
     @Override
     public void close() {
-        streams.forEach(stream -> stream.end(Status.UNAVAILABLE.withDescription("the member is shutting down")));
+        streams.keySet().forEach(wire -> wire.close(Status.UNAVAILABLE.withDescription("the member is shutting down")));
+        var unused = framed.close();
         servers.forEach(Server::shutdownNow);
         try {
             for (Server server : servers) {
@@ -286,124 +268,6 @@ final class PeerListener implements AutoCloseable {
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    /** One stream. Requests arrive on the inbound loop; any thread may respond. */
-    private final class Inbound extends ServerCall.Listener<PeerCall> {
-        private final Caller caller;
-        private final PeerTraffic traffic;
-        private final AtomicLong unansweredBytes = new AtomicLong();
-        private final AtomicLong unanswered = new AtomicLong();
-        // gRPC requires serialized sends.
-        private final Object lock = new Object();
-
-        @GuardedBy("lock")
-        private final ServerCall<PeerCall, PeerAnswer> call;
-
-        @GuardedBy("lock")
-        private boolean ended;
-
-        Inbound(Caller caller, ServerCall<PeerCall, PeerAnswer> call, PeerTraffic traffic) {
-            this.caller = caller;
-            this.traffic = traffic;
-            this.call = call;
-        }
-
-        @Override
-        public void onMessage(PeerCall message) {
-            traffic.received(message.getSerializedSize());
-            int bytes = message.getBody().size();
-            if (unansweredBytes.addAndGet(bytes) > maxUnansweredBytes
-                    || unanswered.incrementAndGet() > MAX_UNANSWERED_CALLS) {
-                traffic.notReceived();
-                end(Status.RESOURCE_EXHAUSTED.withDescription("too many pending requests"));
-                return;
-            }
-            byte[] body = message.getBody().toByteArray();
-            if (message.hasBodyCrc32C() && message.getBodyCrc32C() != crc32c(body)) {
-                LOG.warn("peer request was corrupted in transit from={} method={}", caller, message.getMethod());
-                traffic.notReceived();
-                end(Status.DATA_LOSS.withDescription("damaged on its way"));
-                return;
-            }
-            try {
-                target.call(caller, message.getMethod(), body, reply(message.getId(), bytes));
-            } catch (RuntimeException ours) {
-                LOG.error("peer request failed from={} method={}", caller, message.getMethod(), ours);
-                traffic.notReceived();
-                end(Status.INTERNAL);
-                return;
-            }
-            synchronized (lock) {
-                if (!ended) {
-                    call.request(1);
-                }
-            }
-        }
-
-        private PeerTransport.Reply reply(long id, int bytes) {
-            return new PeerTransport.Reply() {
-                @Override
-                public void answered(byte[] body) {
-                    send(PeerAnswer.newBuilder().setId(id).setBody(UnsafeByteOperations.unsafeWrap(body)));
-                }
-
-                @Override
-                public void failed(Exception why) {
-                    PeerException known = why instanceof PeerException peer
-                            ? peer
-                            : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(why));
-                    send(PeerAnswer.newBuilder().setId(id).setFailure(known.toProto()));
-                }
-
-                private void send(PeerAnswer.Builder answer) {
-                    unansweredBytes.addAndGet(-bytes);
-                    unanswered.decrementAndGet();
-                    synchronized (lock) {
-                        if (!ended) {
-                            PeerAnswer message = answer.build();
-                            call.sendMessage(message);
-                            traffic.sent(message.getSerializedSize());
-                        }
-                    }
-                }
-            };
-        }
-
-        void end(Status status) {
-            synchronized (lock) {
-                if (ended) {
-                    return;
-                }
-                ended = true;
-                call.close(status, new Metadata());
-            }
-            gone();
-        }
-
-        private void gone() {
-            if (streams.remove(this)) {
-                target.disconnected(caller);
-            }
-        }
-
-        @Override
-        public void onHalfClose() {
-            end(Status.OK);
-        }
-
-        @Override
-        public void onCancel() {
-            synchronized (lock) {
-                ended = true;
-            }
-            gone();
-        }
-
-        @Override
-        public void onComplete() {
-            gone();
         }
     }
 }

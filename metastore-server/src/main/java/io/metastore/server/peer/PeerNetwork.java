@@ -1,10 +1,8 @@
 package io.metastore.server.peer;
 
-import io.grpc.ManagedChannel;
 import io.metastore.raft.PeerTransport;
 import io.metastore.server.config.Listener;
 import io.metastore.server.tls.ServerTls;
-import io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.URI;
@@ -13,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,9 +25,6 @@ import org.slf4j.LoggerFactory;
 /** Carries RPCs between this member and its peers, for Raft and for registered handlers. Thread-safe. */
 public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerNetwork.class);
-    private static final Duration TICK = Duration.ofMillis(20);
-    private static final long MAX_PENDING_BYTES = 64L << 20;
-    private static final int FLOW_CONTROL_WINDOW_BYTES = 4 << 20;
 
     /** Handles the requests of one method. */
     public interface Handler {
@@ -45,6 +41,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
      * @param tls for TLS listeners; null if there are none
      * @param dialer opens channels to peers
      * @param maxMessageBytes the inbound message size limit
+     * @param electionTimeout scales the timeout of a silent connection
      * @param onRemoved called when a peer reports that this member was removed
      */
     public record Settings(
@@ -56,12 +53,12 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             PeerDialer dialer,
             int maxMessageBytes,
             String threadPrefix,
-            ScheduledExecutorService timer,
+            Duration electionTimeout,
             Runnable onRemoved) {}
 
     private final Settings settings;
     private final ClusterView cluster;
-    private final PeerLoops loops;
+    private final PeerLoop loop;
     private final PeerListener listener;
     private final PeerAddresses addresses = new PeerAddresses();
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
@@ -77,11 +74,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     private PeerNetwork(Settings settings, ClusterView cluster) {
         this.settings = settings;
         this.cluster = cluster;
-        this.loops = new PeerLoops(settings.threadPrefix());
+        this.loop = new PeerLoop(settings.threadPrefix());
         this.listener = new PeerListener(
                 settings.clusterId(),
                 settings.memberId(),
-                2 * MAX_PENDING_BYTES + settings.maxMessageBytes(),
+                2 * PendingCalls.MAX_BYTES + settings.maxMessageBytes(),
                 cluster,
                 new Inbound());
     }
@@ -94,7 +91,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     public static PeerNetwork start(Settings settings, ClusterView cluster) throws IOException {
         PeerNetwork network = new PeerNetwork(settings, cluster);
         try {
-            network.listener.listen(settings.listen(), settings.tls(), network.loops, settings.maxMessageBytes());
+            network.listener.listen(settings.listen(), settings.tls(), network.loop, settings.maxMessageBytes());
         } catch (IOException | RuntimeException failure) {
             network.close();
             throw failure;
@@ -106,6 +103,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         try {
             long now = System.nanoTime();
             links.values().forEach(link -> link.tick(now));
+            listener.tick();
         } catch (RuntimeException ours) {
             LOG.error("peer connection maintenance failed", ours);
         }
@@ -114,7 +112,10 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** Started with the first peer: a single member needs no timer. */
     private void startTicking() {
         if (ticking.compareAndSet(false, true)) {
-            var unused = settings.timer().scheduleWithFixedDelay(this::tick, 0, TICK.toMillis(), TimeUnit.MILLISECONDS);
+            long period = Liveness.TICK.toNanos();
+            loop.execute(() -> {
+                var unused = loop.events().scheduleWithFixedDelay(this::tick, period, period, TimeUnit.NANOSECONDS);
+            });
         }
     }
 
@@ -123,7 +124,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** Sets the committed members and their URLs. */
     public void setMembers(Map<Long, List<URI>> members) {
         addresses.set(members);
-        members.keySet().forEach(this::link);
+        members.keySet().forEach(this::connectNow);
         links.forEach((member, link) -> {
             if (addresses.of(member).isEmpty() && links.remove(member, link)) {
                 link.close();
@@ -134,7 +135,14 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     /** Sets the URLs of a member that is not in the committed list yet. */
     public void suggest(long member, List<URI> urls) {
         addresses.heard(member, urls);
-        var unused = link(member);
+        connectNow(member);
+    }
+
+    private void connectNow(long member) {
+        PeerLink link = link(member);
+        if (link != null) {
+            link.connectNow();
+        }
     }
 
     /** Keeps accepting a removed member until it is forgotten. */
@@ -187,6 +195,8 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         links.forEach((member, link) -> {
             if (isBlocked(member)) {
                 link.reset();
+            } else {
+                link.connectNow();
             }
         });
     }
@@ -203,15 +213,22 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         if (member == settings.memberId() || closed) {
             return null;
         }
+        PeerLink known = links.get(member);
+        if (known != null) {
+            return known;
+        }
         startTicking();
         return links.computeIfAbsent(
-                member,
-                id -> new PeerLink(
-                        id,
-                        () -> isBlocked(id) ? List.of() : addresses.of(id),
-                        owner,
-                        MAX_PENDING_BYTES,
-                        trafficWith(id)));
+                member, id -> new PeerLink(id, owner, loop, settings.electionTimeout(), trafficWith(id)));
+    }
+
+    /** A peer is down if it refuses connections and has none to this member. Either can be observed first. */
+    private void reportIfDown(long member) {
+        Service service = raft;
+        PeerLink link = links.get(member);
+        if (service != null && link != null && link.isRefused() && !listener.hasStreamOf(member)) {
+            service.memberDown(member);
+        }
     }
 
     // Calls
@@ -266,6 +283,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
     @Override
     public boolean hasOwnThreads() {
         return true;
+    }
+
+    @Override
+    public Optional<ScheduledExecutorService> eventLoop() {
+        return Optional.of(loop.events());
     }
 
     @Override
@@ -351,13 +373,13 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             if (service != null) {
                 service.disconnected(from.connection());
             }
+            reportIfDown(from.member());
         }
     }
 
     private final class LinkOwner implements PeerLink.Owner {
 
-        @Override
-        public PeerHeaders headersTo(long member) {
+        private PeerHeaders headersTo(long member) {
             return new PeerHeaders(
                     settings.clusterId(),
                     settings.memberId(),
@@ -367,19 +389,28 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         }
 
         @Override
-        public ManagedChannel channelTo(URI url) {
-            return settings.dialer()
-                    .channelTo(url)
-                    .eventLoopGroup(loops.outbound())
-                    .channelType(loops.channel())
-                    .directExecutor()
-                    .withOption(ChannelOption.TCP_NODELAY, true)
-                    .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, 2000)
-                    .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
-                    .maxInboundMessageSize(settings.maxMessageBytes())
-                    .keepAliveTime(10, TimeUnit.SECONDS)
-                    .keepAliveTimeout(5, TimeUnit.SECONDS)
-                    .build();
+        public List<URI> addressesOf(long member) {
+            return isBlocked(member) ? List.of() : addresses.of(member);
+        }
+
+        @Override
+        public PeerStream open(long member, URI url, boolean grpc, PeerStream.Events events) {
+            PeerHeaders headers = headersTo(member);
+            if (grpc) {
+                return new GrpcStream(settings.dialer().channelTo(url), loop, settings.maxMessageBytes(), events)
+                        .start(headers);
+            }
+            Frame hello = Frame.of(Frame.HELLO, 0, headers.toBytes());
+            return new FramedStream(loop, settings.maxMessageBytes(), hello, events).dial(settings.dialer(), url);
+        }
+
+        @Override
+        public void changed(long member) {
+            Service service = raft;
+            if (service != null && connectedFor(member) != null) {
+                service.memberUp(member);
+            }
+            reportIfDown(member);
         }
 
         @Override
@@ -400,6 +431,6 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         links.values().forEach(PeerLink::close);
         links.clear();
         listener.close();
-        loops.close();
+        loop.close();
     }
 }

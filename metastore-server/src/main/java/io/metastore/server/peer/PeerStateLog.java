@@ -33,13 +33,14 @@ final class PeerStateLog {
     }
 
     /** The message joins two of etcd's. Bitnami's start script waits for the second. */
-    void connected(URI url) {
+    void connected(URI url, String protocol) {
         causes.clear();
         LOG.info(
-                "peer became active: established TCP streaming connection with remote peer member={} name={} url={}",
+                "peer became active: established TCP streaming connection with remote peer member={} name={} url={} protocol={}",
                 id,
                 name.get(),
-                url);
+                url,
+                protocol);
     }
 
     void disconnected(URI url, String cause) {

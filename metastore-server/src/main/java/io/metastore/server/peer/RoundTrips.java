@@ -10,7 +10,7 @@ public final class RoundTrips {
     /** How often to {@link #measure}; the caller schedules it. */
     public static final Duration EVERY = Duration.ofSeconds(5);
 
-    private static final String METHOD = "RoundTrip";
+    static final String METHOD = "RoundTrip";
     private static final byte[] NOTHING = {};
 
     /** Receives each measurement on the connection's event loop. */

@@ -1,4 +1,4 @@
-/** The peer transport: gRPC on the peer port. */
+/** The peer transport: length-prefixed frames on the peer port, with gRPC as a fallback. */
 @NullMarked
 package io.metastore.server.peer;
 

@@ -48,7 +48,7 @@ final class ForwardedProposal implements Proposal {
     }
 
     void applied() {
-        reply.answered(APPLIED);
+        reply.answeredLazily(APPLIED); // a follower learns the outcome by applying the entry
     }
 
     @Override

@@ -34,8 +34,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -52,7 +50,6 @@ class PeerNetworkTest {
 
     private static final PeerDialer DIALER = TestDialers.plain();
 
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final List<PeerNetwork> networks = new ArrayList<>();
     private final Set<Long> removed = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean toldRemoved = new AtomicBoolean();
@@ -63,7 +60,6 @@ class PeerNetworkTest {
     @AfterEach
     void close() {
         networks.forEach(PeerNetwork::close);
-        timer.shutdownNow();
     }
 
     /** One that answers "echo" with what it was sent. */
@@ -81,7 +77,7 @@ class PeerNetworkTest {
                         DIALER,
                         MAX_MESSAGE_BYTES,
                         "test-" + id + "-",
-                        timer,
+                        Duration.ofSeconds(1),
                         () -> toldRemoved.set(true)),
                 new ClusterView() {
                     @Override
@@ -115,7 +111,8 @@ class PeerNetworkTest {
     }
 
     private boolean reaches(PeerNetwork from, long to) throws Exception {
-        return from.connect(0).awaitReachable(to, 500);
+        return Eventually.holds(Duration.ofMillis(100), () -> from.connect(0).reachable(to))
+                || from.connect(0).awaitReachable(to, 500);
     }
 
     /** As {@code my_host} does not; 127.1 is one that needs no name server. */
@@ -320,7 +317,7 @@ class PeerNetworkTest {
             PeerCall call = PeerCall.newBuilder()
                     .setMethod("echo")
                     .setBody(ByteString.copyFromUtf8("sent"))
-                    .setBodyCrc32C(PeerListener.crc32c("sent".getBytes(UTF_8)))
+                    .setBodyCrc32C(GrpcInbound.crc32c("sent".getBytes(UTF_8)))
                     .build();
 
             assertThat(answerTo(channel, call).getBody().toStringUtf8()).isEqualTo("sent");
@@ -329,7 +326,7 @@ class PeerNetworkTest {
                             call.toBuilder()
                                     .setBody(ByteString.copyFromUtf8("send"))
                                     .build()))
-                    .hasMessageContaining("DATA_LOSS: damaged on its way");
+                    .hasMessageContaining("DATA_LOSS: checksum mismatch");
         } finally {
             channel.shutdownNow();
         }

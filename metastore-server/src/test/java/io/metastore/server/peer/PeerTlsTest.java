@@ -110,7 +110,7 @@ class PeerTlsTest {
                         new PeerDialer(PeerClientTls.load(calling)),
                         1 << 20,
                         "test-" + id + "-",
-                        timer,
+                        Duration.ofSeconds(1),
                         () -> {}),
                 new ClusterView() {
                     @Override
@@ -129,7 +129,8 @@ class PeerTlsTest {
     }
 
     private static boolean reaches(PeerNetwork from, long to) throws Exception {
-        return from.connect(0).awaitReachable(to, 500);
+        return Eventually.holds(Duration.ofMillis(100), () -> from.connect(0).reachable(to))
+                || from.connect(0).awaitReachable(to, 500);
     }
 
     private PeerNetwork caller(long id, URI first, TlsConfig calling) throws Exception {

@@ -46,14 +46,6 @@ public final class ApplyLoop extends StateMachineAdapter {
     /** Receives events on the apply thread. */
     public interface Listener {
 
-        /**
-         * Entries are committed and will be applied next.
-         *
-         * @param index of the last of them
-         * @param awaited whether another member waits for one of them
-         */
-        void committed(long index, boolean awaited);
-
         void applied(long index, int entries, long bytes);
 
         void leadershipChanged(Leadership leadership);
@@ -114,9 +106,7 @@ public final class ApplyLoop extends StateMachineAdapter {
                     applied = entry.index();
                     lastTerm = entry.term();
                 }
-                if (!batch.isEmpty()) {
-                    listener.committed(applied, isAwaited(batch));
-                }
+
                 if (lastTerm > 0) { // otherwise all of them are already applied
                     log.awaitDurable(applied, lastTerm);
                 }
@@ -133,16 +123,6 @@ public final class ApplyLoop extends StateMachineAdapter {
             }
             listener.applied(applied, batch.size(), batchBytes);
         }
-    }
-
-    private static boolean isAwaited(List<CommittedEntry> batch) {
-        for (CommittedEntry entry : batch) {
-            Proposal proposal = entry.proposal();
-            if (proposal != null && proposal.isForwarded()) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** Null if the entry is already applied. */

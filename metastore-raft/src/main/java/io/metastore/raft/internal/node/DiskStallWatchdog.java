@@ -1,7 +1,7 @@
 package io.metastore.raft.internal.node;
 
-import com.alipay.sofa.jraft.core.NodeImpl;
 import io.metastore.raft.internal.runtime.NodeStatus;
+import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.log.SegmentedLog;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -17,7 +17,7 @@ public final class DiskStallWatchdog implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(DiskStallWatchdog.class);
 
-    private final NodeImpl node;
+    private final PatchedNode node;
     private final NodeStatus nodeStatus;
     private final SegmentedLog segments;
     private final long timeoutNanos;
@@ -31,7 +31,7 @@ public final class DiskStallWatchdog implements Runnable {
      * @param executor may block on the node lock, and must not need the disk
      */
     public DiskStallWatchdog(
-            NodeImpl node,
+            PatchedNode node,
             NodeStatus nodeStatus,
             SegmentedLog segments,
             long timeoutNanos,

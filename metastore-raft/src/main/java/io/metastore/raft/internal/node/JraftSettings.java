@@ -11,6 +11,7 @@ import io.metastore.raft.internal.rpc.PeerCallMeter;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.storage.Directories;
+import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.time.Duration;
@@ -21,9 +22,6 @@ import org.slf4j.LoggerFactory;
 public final class JraftSettings {
 
     private static final Logger log = LoggerFactory.getLogger(JraftSettings.class);
-
-    /** How many entries jraft takes from its queue at once. */
-    private static final int APPLY_BATCH = 256;
 
     private static final int ONE_MIB = 1 << 20;
     private static final long MIN_LOGS_IN_MEMORY_BYTES = 8L << 20;
@@ -38,10 +36,11 @@ public final class JraftSettings {
             PeerProgress progress,
             PeerCallMeter meter,
             InstallSnapshotBackoff snapshots,
-            SnapshotRefresh refresh) {
+            SnapshotRefresh refresh,
+            CommitIndexBroadcaster commits) {
         int electionMillis = Math.toIntExact(config.electionTimeout().toMillis());
-        MemberNodeOptions options =
-                new MemberNodeOptions(config.memberId(), config.transport(), progress, meter, snapshots, refresh);
+        MemberNodeOptions options = new MemberNodeOptions(
+                config.memberId(), config.transport(), progress, meter, snapshots, refresh, commits);
         options.setServiceFactory(services);
         options.setFsm(machine);
         options.setInitialConf(PeerIds.configuration(RaftMembers.ofVoters(config.voters())));
@@ -79,7 +78,7 @@ public final class JraftSettings {
         options.setMaxByteCountPerRpc(ONE_MIB);
         options.setMaxBodySize(ONE_MIB);
         options.setMaxAppendBufferSize(ONE_MIB);
-        options.setApplyBatch(APPLY_BATCH);
+
         options.setOpenStatistics(false);
         options.setMaxElectionDelayMs(electionMillis);
         options.setElectionHeartbeatFactor(Math.max(

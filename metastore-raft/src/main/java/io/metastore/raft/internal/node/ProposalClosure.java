@@ -2,7 +2,6 @@ package io.metastore.raft.internal.node;
 
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
-import com.alipay.sofa.jraft.error.RaftError;
 import io.metastore.raft.Proposal;
 import io.metastore.raft.RaftException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,22 +48,6 @@ public final class ProposalClosure extends AtomicBoolean implements Closure {
         if (status.isOk()) {
             return; // the state machine has responded
         }
-        RaftException.Reason refusal = refusalOf(status);
-        fail(
-                refusal == null
-                        ? new RaftException.OutcomeUnknown(status.toString())
-                        : new RaftException.Refused(refusal, status.getErrorMsg()));
-    }
-
-    /**
-     * Why the entry was not appended; null if it may have been. Proposals from before and after a step-down fail with
-     * the same code and differ only in the message.
-     */
-    private static RaftException.@Nullable Reason refusalOf(Status status) {
-        String message = String.valueOf(status.getErrorMsg());
-        if (status.getRaftError() == RaftError.EBUSY) {
-            return message.contains("transferring") ? RaftException.Reason.NOT_LEADER : RaftException.Reason.BUSY;
-        }
-        return message.equals("Is not leader.") ? RaftException.Reason.NOT_LEADER : null;
+        fail(new RaftException.OutcomeUnknown(status.toString()));
     }
 }

@@ -1,12 +1,12 @@
 package io.metastore.raft.internal.node;
 
 import com.alipay.sofa.jraft.Status;
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.metastore.raft.RaftException;
 import io.metastore.raft.RaftMembers;
 import io.metastore.raft.internal.runtime.NodeStatus;
 import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.workaround.PatchedNode;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,11 +21,11 @@ public final class Reconfiguration {
 
     private static final Logger log = LoggerFactory.getLogger(Reconfiguration.class);
 
-    private final NodeImpl node;
+    private final PatchedNode node;
     private final NodeStatus nodeStatus;
     private final long self;
 
-    public Reconfiguration(NodeImpl node, NodeStatus nodeStatus, long self) {
+    public Reconfiguration(PatchedNode node, NodeStatus nodeStatus, long self) {
         this.node = node;
         this.nodeStatus = nodeStatus;
         this.self = self;

@@ -3,6 +3,7 @@ package io.metastore.raft.internal.rpc;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.SnapshotRefresh;
 
@@ -15,6 +16,7 @@ public final class MemberNodeOptions extends NodeOptions {
     private final PeerCallMeter meter;
     private final InstallSnapshotBackoff snapshots;
     private final SnapshotRefresh refresh;
+    private final CommitIndexBroadcaster commits;
 
     public MemberNodeOptions(
             long self,
@@ -22,7 +24,9 @@ public final class MemberNodeOptions extends NodeOptions {
             PeerProgress progress,
             PeerCallMeter meter,
             InstallSnapshotBackoff snapshots,
-            SnapshotRefresh refresh) {
+            SnapshotRefresh refresh,
+            CommitIndexBroadcaster commits) {
+        this.commits = commits;
         this.refresh = refresh;
         this.snapshots = snapshots;
         this.self = self;
@@ -68,5 +72,9 @@ public final class MemberNodeOptions extends NodeOptions {
 
     PeerTransport transport() {
         return transport;
+    }
+
+    CommitIndexBroadcaster commits() {
+        return commits;
     }
 }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -26,13 +27,15 @@ public final class PeerMethods {
     private static final int CRC_BYTES = Integer.BYTES;
 
     /** Larger batches take longer, and their clients do not wait for each write. */
-    private static final int SHORT_BYTES = 4 << 10;
+    private static final int SHORT_BYTES = 64 << 10;
 
     /** A Raft RPC. The responses of a {@code sealed} one end with a checksum, because they are written to disk unchanged. */
     public record Method(String name, Parser<? extends Message> request, Message response, boolean sealed) {
 
         Message parseRequest(byte[] body) throws InvalidProtocolBufferException {
-            return request.parseFrom(body);
+            CodedInputStream input = UnsafeByteOperations.unsafeWrap(body).newCodedInput();
+            input.enableAliasing(true); // saves a copy of the entries
+            return request.parseFrom(input);
         }
 
         /**
@@ -131,6 +134,9 @@ public final class PeerMethods {
                     RpcRequests.PingRequest.getDefaultInstance(),
                     RpcRequests.ErrorResponse.getDefaultInstance()));
 
+    private static final Map<String, Method> BY_NAME =
+            BY_REQUEST.values().stream().collect(Collectors.toMap(Method::name, method -> method));
+
     private PeerMethods() {}
 
     private static Method method(String name, Message request, Message response) {
@@ -150,10 +156,13 @@ public final class PeerMethods {
     }
 
     /**
-     * Whether jraft handles this request and its successful response quickly: a heartbeat, or a small batch that brings
-     * a follower up to the commit index. A lagging follower can require disk reads.
+     * Whether jraft handles this request and its successful response quickly: a read, a heartbeat, or a small batch
+     * that brings a follower up to the commit index. A lagging follower can require disk reads.
      */
     static boolean isShort(Message request, int bytes) {
+        if (request instanceof RpcRequests.ReadIndexRequest) {
+            return true;
+        }
         return request instanceof RpcRequests.AppendEntriesRequest append
                 && bytes <= SHORT_BYTES
                 && append.getPrevLogIndex() + append.getEntriesCount() >= append.getCommittedIndex();
@@ -170,11 +179,6 @@ public final class PeerMethods {
     }
 
     static @Nullable Method named(String name) {
-        for (Method method : BY_REQUEST.values()) {
-            if (method.name().equals(name)) {
-                return method;
-            }
-        }
-        return null;
+        return BY_NAME.get(name);
     }
 }

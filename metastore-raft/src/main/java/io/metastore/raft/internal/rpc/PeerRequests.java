@@ -1,6 +1,5 @@
 package io.metastore.raft.internal.rpc;
 
-import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.RaftServerService;
@@ -12,6 +11,8 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.impl.PingRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
@@ -27,6 +28,9 @@ import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.ThreadNames;
 import io.metastore.raft.internal.snapshot.SnapshotRateLimiter;
 import io.metastore.raft.internal.workaround.EntryBackpressure;
+import io.metastore.raft.internal.workaround.FastFailover;
+import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
+import io.metastore.raft.internal.workaround.PatchedNode;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -36,7 +40,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Dispatches peer requests to jraft. Only {@link PeerMethods} are served, not jraft's administrative RPCs. */
@@ -46,8 +49,11 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private static final int MAX_QUEUED = 4096;
     private static final long IDLE_SECONDS = 10;
 
-    private final Node node;
-    private final UnaryOperator<ReadIndexRequest> reads;
+    private final PatchedNode node;
+    private final boolean inline;
+    private final FastFailover failover;
+    private final Runnable onDisconnect;
+    private final FollowerReadIndexPolicy reads;
     private final RaftObserver observer;
     private final ThreadPoolExecutor executor;
     private final SnapshotRateLimiter snapshotLimiter;
@@ -56,19 +62,25 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
 
     /**
-     * @param reads decides whether a read of another member needs a round; see {@code FollowerReadIndexPolicy}
+     * @param inline whether short requests may run on the transport's thread
+     * @param onDisconnect runs when a peer's connection closes
      * @param timer schedules delayed work
      * @param observer notified of incoming snapshots
      */
     public PeerRequests(
-            Node node,
-            UnaryOperator<ReadIndexRequest> reads,
+            PatchedNode node,
+            boolean inline,
+            FastFailover failover,
+            Runnable onDisconnect,
             ThreadNames names,
             SnapshotRateLimiter snapshotLimiter,
             ScheduledExecutorService timer,
             RaftObserver observer) {
         this.node = node;
-        this.reads = reads;
+        this.inline = inline;
+        this.failover = failover;
+        this.onDisconnect = onDisconnect;
+        this.reads = new FollowerReadIndexPolicy(node);
         this.snapshotLimiter = snapshotLimiter;
         this.timer = timer;
         this.observer = observer;
@@ -107,28 +119,44 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         try {
             Message request = known.parseRequest(body);
             PeerConnection connection = connections.computeIfAbsent(from, this::connectionOf);
-            Consumer<Message> observing =
-                    request instanceof AppendEntriesRequest ? connection.backpressure::answered : observing(request);
-            RpcContext context = new Context(connection, answer -> {
-                observing.accept(answer);
-                answer(known, answer, reply);
-            });
-            executorFor(request, connection).execute(() -> {
-                if (request instanceof AppendEntriesRequest append && connection.backpressure.refuses(append)) {
-                    answer(known, EntryBackpressure.BUSY, reply);
-                } else if (request instanceof InstallSnapshotRequest install && hasAllOf(install)) {
-                    context.sendResponse(InstallSnapshotResponse.newBuilder()
-                            .setTerm(install.getTerm())
-                            .setSuccess(true)
-                            .build());
-                } else if (request instanceof ReadIndexRequest read) {
-                    process(method, context, reads.apply(read));
-                } else {
-                    process(method, context, request);
-                }
-            });
+            Runnable task = () -> serve(known, request, connection, reply);
+            if (!(inline && PeerMethods.isShort(request, body.length) && tryInline(request, connection, task))) {
+                executorFor(request, connection).execute(task);
+            }
         } catch (InvalidProtocolBufferException | RejectedExecutionException e) {
             reply.failed(e);
+        }
+    }
+
+    private boolean tryInline(Message request, PeerConnection connection, Runnable task) {
+        return request instanceof AppendEntriesRequest append
+                ? connection.inOrder.isIdle() && node.tryFollow(append, task)
+                : node.isLeader(false) && node.tryShared(task);
+    }
+
+    private void serve(
+            PeerMethods.Method method, Message request, PeerConnection connection, PeerTransport.Reply reply) {
+        if (reply == PeerTransport.Reply.NONE && request instanceof AppendEntriesRequest notice) {
+            node.handleCommitNotice(notice);
+            return;
+        }
+        Consumer<Message> observing =
+                request instanceof AppendEntriesRequest ? connection.backpressure::answered : observing(request);
+        RpcContext context = new Context(connection, answer -> {
+            observing.accept(answer);
+            answer(method, answer, reply);
+        });
+        if (request instanceof AppendEntriesRequest append && connection.backpressure.refuses(append)) {
+            answer(method, EntryBackpressure.BUSY, reply);
+        } else if (request instanceof InstallSnapshotRequest install && hasAllOf(install)) {
+            context.sendResponse(InstallSnapshotResponse.newBuilder()
+                    .setTerm(install.getTerm())
+                    .setSuccess(true)
+                    .build());
+        } else if (request instanceof ReadIndexRequest read) {
+            process(method.name(), context, reads.decide(read));
+        } else {
+            process(method.name(), context, request);
         }
     }
 
@@ -176,6 +204,13 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
 
     /** Observes the response before it is sent. */
     private Consumer<Message> observing(Message request) {
+        if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
+            return answer -> {
+                if (answer instanceof RequestVoteResponse response && response.getGranted()) {
+                    failover.preVoteGranted();
+                }
+            };
+        }
         if (!(request instanceof InstallSnapshotRequest snapshot)) {
             return answer -> {};
         }
@@ -207,6 +242,21 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     @Override
     public void disconnected(String from) {
         connections.remove(from);
+        onDisconnect.run();
+    }
+
+    @Override
+    public void memberUp(long member) {
+        try {
+            executor.execute(() -> node.resumeReplication(PeerIds.of(member)));
+        } catch (RejectedExecutionException e) {
+            // jraft's timer does the same later.
+        }
+    }
+
+    @Override
+    public void memberDown(long member) {
+        failover.memberDown(member);
     }
 
     @Override
@@ -233,7 +283,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         }
     }
 
-    private record PeerConnection(String from, Executor inOrder, EntryBackpressure backpressure) {}
+    private record PeerConnection(String from, SerialExecutor inOrder, EntryBackpressure backpressure) {}
 
     /**
      * Sends each AppendEntries response as soon as it is ready; the leader's replicator restores the order. jraft's processor

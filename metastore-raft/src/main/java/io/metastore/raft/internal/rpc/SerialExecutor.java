@@ -45,6 +45,13 @@ final class SerialExecutor implements Executor {
         }
     }
 
+    /** Whether all tasks have finished, so that the only submitter can run its next one itself. */
+    boolean isIdle() {
+        synchronized (tasks) {
+            return !running;
+        }
+    }
+
     private void run() {
         while (true) {
             Runnable task;

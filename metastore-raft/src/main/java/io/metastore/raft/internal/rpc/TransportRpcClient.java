@@ -13,12 +13,14 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftInternals;
 import io.metastore.raft.internal.workaround.ReadIndexHeartbeats;
@@ -40,6 +42,7 @@ public final class TransportRpcClient implements RpcClient {
     private @Nullable PeerCallMeter meter;
     private @Nullable InstallSnapshotBackoff snapshots;
     private @Nullable SnapshotRefresh refresh;
+    private @Nullable CommitIndexBroadcaster commits;
     private boolean answersOnOwnThreads;
     private long heartbeatTimeoutMillis;
 
@@ -52,6 +55,7 @@ public final class TransportRpcClient implements RpcClient {
         heartbeatTimeoutMillis = member.heartbeatTimeoutMillis();
         snapshots = member.snapshots();
         refresh = member.refresh();
+        commits = member.commits();
         answersOnOwnThreads = member.transport().hasOwnThreads();
         return true;
     }
@@ -82,7 +86,7 @@ public final class TransportRpcClient implements RpcClient {
 
     @Override
     public void registerConnectEventListener(ReplicatorGroup replicatorGroup) {
-        // Replicators to members that were unreachable are restarted by the leader's own timer.
+        // PeerRequests.memberUp starts the replicator of a member that was unreachable.
     }
 
     @Override
@@ -163,6 +167,14 @@ public final class TransportRpcClient implements RpcClient {
                 answersOnOwnThreads && PeerMethods.isShort(message, body.length));
         if (PeerMethods.goesWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
+            if (request instanceof AppendEntriesRequest append) {
+                commits().sent(member, append, notice -> client().callWithEntries(
+                                member,
+                                method.name(),
+                                notice.toByteArray(),
+                                heartbeatTimeoutMillis,
+                                PeerTransport.Reply.NONE));
+            }
         } else {
             client().call(member, method.name(), body, timeoutMillis, reply);
         }
@@ -176,12 +188,17 @@ public final class TransportRpcClient implements RpcClient {
                 .build();
     }
 
-    /** Records the follower's match index after jraft has processed the response. */
-    private static InvokeCallback noting(PeerProgress seen, long member, long last, InvokeCallback callback) {
+    private CommitIndexBroadcaster commits() {
+        return Objects.requireNonNull(commits, "not initialized");
+    }
+
+    /** Follows up on an acknowledgement after jraft has processed it. */
+    private InvokeCallback noting(PeerProgress seen, long member, long last, InvokeCallback callback) {
         return (answer, failure) -> {
             callback.complete(answer, failure);
             if (answer instanceof AppendEntriesResponse append && append.getSuccess()) {
-                seen.taken(member, append.getTerm(), last);
+                commits().broadcast();
+                seen.taken(member, last);
             }
         };
     }
@@ -223,7 +240,7 @@ public final class TransportRpcClient implements RpcClient {
                 if (append.hasLastLogIndex()) {
                     progress.answered(member, append.getTerm(), append.getLastLogIndex());
                 }
-            } else if (atOnce) {
+            } else if (atOnce && !(message instanceof ReadIndexResponse)) {
                 run(() -> complete(message, null));
                 return;
             }

@@ -22,6 +22,7 @@ public final class RaftThreads implements AutoCloseable {
 
     private final ThreadNames names;
     private final ScheduledThreadPoolExecutor timer;
+    private final ScheduledThreadPoolExecutor node;
     private final ExecutorService snapshot;
     private final DefaultFixedThreadsExecutorGroup senders;
 
@@ -29,6 +30,8 @@ public final class RaftThreads implements AutoCloseable {
         names = new ThreadNames(memberId, fatal);
         timer = new ScheduledThreadPoolExecutor(1, names.factory("raft-read"));
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+        node = new ScheduledThreadPoolExecutor(1, names.factory("raft-node"));
+        node.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         snapshot = Executors.newSingleThreadExecutor(names.factory("raft-snapshot"));
         SingleThreadExecutor[] threads = new SingleThreadExecutor[SENDING_THREADS];
         for (int i = 0; i < threads.length; i++) {
@@ -44,6 +47,11 @@ public final class RaftThreads implements AutoCloseable {
     /** For short, non-blocking tasks, such as resuming reads. */
     public ScheduledThreadPoolExecutor timer() {
         return timer;
+    }
+
+    /** For short tasks that may wait for the node lock. */
+    public ScheduledThreadPoolExecutor node() {
+        return node;
     }
 
     /** For slow tasks: snapshots, and calls into jraft that must be made without its locks. */
@@ -75,6 +83,7 @@ public final class RaftThreads implements AutoCloseable {
     public void close() {
         senders.shutdownGracefully(CLOSE_SECONDS, TimeUnit.SECONDS);
         stop(snapshot);
+        stop(node);
         stop(timer);
     }
 

@@ -2,12 +2,12 @@ package io.metastore.raft.internal.snapshot;
 
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
 import io.metastore.raft.ReplicatedStateMachine;
 import io.metastore.raft.internal.runtime.FatalErrors;
 import io.metastore.raft.internal.runtime.NodeStatus;
+import io.metastore.raft.internal.workaround.PatchedNode;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -21,12 +21,12 @@ public final class SnapshotTaker {
     private static final long APPLIED_POLL_NANOS = 100_000;
     private static final long APPLIED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final NodeImpl node;
+    private final PatchedNode node;
     private final ReplicatedStateMachine machine;
     private final NodeStatus nodeStatus;
     private final FatalErrors fatal;
 
-    public SnapshotTaker(NodeImpl node, ReplicatedStateMachine machine, NodeStatus nodeStatus, FatalErrors fatal) {
+    public SnapshotTaker(PatchedNode node, ReplicatedStateMachine machine, NodeStatus nodeStatus, FatalErrors fatal) {
         this.node = node;
         this.machine = machine;
         this.nodeStatus = nodeStatus;

@@ -1,162 +1,103 @@
 package io.metastore.raft.internal.workaround;
 
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
- * Sends the commit index to followers promptly. jraft sends it only with the next entries or heartbeat, which delays
- * clients that wait for a follower to apply.
+ * Sends the commit index to followers as soon as it advances. jraft sends it only with the next entries or heartbeat,
+ * which delays the writes, reads and watches of a follower's clients. Thread-safe.
  *
- * <p>If no client is waiting, a short delay lets later entries carry the index instead: on a small machine, extra
- * heartbeats slow down consecutive writes. At most one round is in flight.
- *
- * <p>jraft caps the commit index at the follower's match index, so a follower that acknowledges an entry after its
- * commit is notified then.
+ * <p>A notice is a one-way heartbeat that names the committed entry by index and term. It follows that entry on the
+ * same connection, so it need not wait for the follower's acknowledgement. A follower that lacks the entry ignores it.
  */
 public final class CommitIndexBroadcaster {
+    /** The leader's log. */
+    interface Log {
+        /** The commit index; 0 unless this member is the leader. */
+        long commitIndex();
 
-    private static final long DELAY_MICROS = 3000;
-
-    /** Sends the heartbeats. */
-    public interface Source {
-
-        /** Whether a follower has the entry at {@code index} but was not notified of its commit. */
-        boolean isDue(long index);
-
-        /** Sends to all; {@code done} is run once, on any thread, perhaps at once. */
-        void send(Runnable done);
+        /** The term of an entry; 0 if it is compacted. */
+        long termAt(long index);
     }
 
-    private final Source source;
-    private final ScheduledExecutorService timer;
-    private final Object lock = new Object();
+    private final Log log;
+    private final Map<Long, Follower> followers = new ConcurrentHashMap<>();
 
-    // ---- under the lock
-    /** The commit index. */
-    private long commitIndex;
-
-    /** The last entry for which a follower's client is waiting. */
-    private long awaited;
-
-    /** The last entry whose delay expires at the next tick. */
-    private long dueAtNextTick;
-
-    /** Whether a tick is scheduled. */
-    private boolean tickScheduled;
-
-    /** Whether a round is in flight, or about to begin. */
-    private boolean asking;
-
-    /** Whether another one is due after it. */
-    private boolean again;
-
-    public CommitIndexBroadcaster(Source source, ScheduledExecutorService timer) {
-        this.source = source;
-        this.timer = timer;
+    CommitIndexBroadcaster(Log log) {
+        this.log = log;
     }
 
-    /**
-     * Called on the apply thread.
-     *
-     * @param index the commit index
-     * @param isAwaited whether a follower's client is waiting, which skips the delay
-     */
-    public void committed(long index, boolean isAwaited) {
-        synchronized (lock) {
-            commitIndex = index;
-            if (isAwaited) {
-                awaited = index;
+    public static CommitIndexBroadcaster of(PatchedNode node) {
+        return new CommitIndexBroadcaster(new Log() {
+            @Override
+            public long commitIndex() {
+                boolean leads = node.isLeader(false) || node.getNodeState() == State.STATE_TRANSFERRING;
+                return leads ? node.internals().ballotBox().getLastCommittedIndex() : 0;
             }
-            tell(isAwaited);
-        }
+
+            @Override
+            public long termAt(long index) {
+                return node.internals().log().getTerm(index);
+            }
+        });
     }
 
-    /**
-     * A follower acknowledged entries. Thread-safe.
-     *
-     * @param index its match index
-     * @param known the commit index that it was sent
-     */
-    public void taken(long index, long known) {
-        synchronized (lock) {
-            // Uncommitted entries are announced when they commit.
-            if (known < index && index <= commitIndex) {
-                tell(known < awaited && awaited <= index);
+    /** Records entries or a probe after the transport has queued them. */
+    public void sent(long member, AppendEntriesRequest request, Consumer<AppendEntriesRequest> connection) {
+        Follower follower = followers.get(member);
+        if (follower == null || follower.template.getTerm() != request.getTerm()) {
+            follower =
+                    new Follower(request.toBuilder().clearEntries().clearData().buildPartial(), connection);
+            followers.put(member, follower);
+        }
+        follower.sent(request.getPrevLogIndex() + request.getEntriesCount(), request.getCommittedIndex());
+        broadcast(); // the index may have advanced since jraft built the request
+    }
+
+    /** Call whenever the commit index may have advanced. */
+    public void broadcast() {
+        if (followers.isEmpty()) {
+            return;
+        }
+        long index = log.commitIndex();
+        for (Follower follower : followers.values()) {
+            long term = follower.claim(index) ? log.termAt(index) : 0;
+            if (term != 0) {
+                follower.connection.accept(follower.template.toBuilder()
+                        .setPrevLogIndex(index)
+                        .setPrevLogTerm(term)
+                        .setCommittedIndex(index)
+                        .build());
             }
         }
     }
 
-    private void tell(boolean now) {
-        if (!now) {
-            scheduleTick();
-        } else if (asking) {
-            again = true;
-        } else {
-            asking = true;
-            later(this::send, 0);
-        }
-    }
+    private static final class Follower {
+        private final AppendEntriesRequest template;
+        private final Consumer<AppendEntriesRequest> connection;
+        private long sentIndex;
+        private long notifiedIndex;
 
-    private void scheduleTick() {
-        if (!tickScheduled) {
-            tickScheduled = true;
-            dueAtNextTick = commitIndex;
-            later(this::tick, DELAY_MICROS);
+        Follower(AppendEntriesRequest template, Consumer<AppendEntriesRequest> connection) {
+            this.template = template;
+            this.connection = connection;
         }
-    }
 
-    private void tick() {
-        long index;
-        synchronized (lock) {
-            index = dueAtNextTick;
-            tickScheduled = false; // before querying the source, which can miss concurrent updates
+        synchronized void sent(long lastIndex, long commitIndex) {
+            sentIndex = lastIndex;
+            notifiedIndex = Math.min(lastIndex, commitIndex);
         }
-        boolean due = source.isDue(index);
-        synchronized (lock) {
-            if (commitIndex > index) {
-                scheduleTick();
+
+        /** A lagging follower needs no notice, because its next entries carry the index. */
+        synchronized boolean claim(long commitIndex) {
+            if (commitIndex <= notifiedIndex || commitIndex > sentIndex) {
+                return false;
             }
-            if (!due) {
-                return;
-            }
-            if (asking) {
-                again = true;
-                return;
-            }
-            asking = true;
-        }
-        send();
-    }
-
-    private void send() {
-        long index;
-        synchronized (lock) {
-            index = commitIndex;
-        }
-        if (source.isDue(index)) {
-            source.send(this::sent);
-        } else {
-            sent();
-        }
-    }
-
-    private void sent() {
-        synchronized (lock) {
-            if (again) {
-                again = false;
-                later(this::send, 0);
-            } else {
-                asking = false;
-            }
-        }
-    }
-
-    private void later(Runnable task, long micros) {
-        try {
-            var unused = timer.schedule(task, micros, TimeUnit.MICROSECONDS);
-        } catch (RejectedExecutionException closing) {
-            // Stops all notifications.
+            notifiedIndex = commitIndex;
+            return true;
         }
     }
 }

@@ -1,11 +1,8 @@
 package io.metastore.raft.internal.workaround;
 
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.EnumOutter.ReadOnlyType;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
-import io.metastore.raft.internal.runtime.PeerIds;
-import io.metastore.raft.internal.runtime.PeerProgress;
 import java.util.List;
 
 /**
@@ -21,12 +18,10 @@ public final class FollowerReadIndexPolicy {
 
     private static final int MOST_VOTERS = 3;
 
-    private final NodeImpl node;
-    private final PeerProgress progress;
+    private final PatchedNode node;
 
-    public FollowerReadIndexPolicy(NodeImpl node, PeerProgress progress) {
+    public FollowerReadIndexPolicy(PatchedNode node) {
         this.node = node;
-        this.progress = progress;
     }
 
     /**
@@ -36,7 +31,7 @@ public final class FollowerReadIndexPolicy {
      */
     public ReadIndexRequest decide(ReadIndexRequest request) {
         PeerId asker = new PeerId();
-        boolean needsNoRound = asker.parse(request.getServerId()) && isMajorityWith(asker) && knowsAll(asker);
+        boolean needsNoRound = node.isLeader(false) && asker.parse(request.getServerId()) && isMajorityWith(asker);
         return request.toBuilder()
                 .setReadOnlyOptions(needsNoRound ? ReadOnlyType.READ_ONLY_LEASE_BASED : ReadOnlyType.READ_ONLY_SAFE)
                 .build();
@@ -44,19 +39,10 @@ public final class FollowerReadIndexPolicy {
 
     private boolean isMajorityWith(PeerId asker) {
         PeerId leader = node.getServerId();
-        List<PeerId> voters = node.getCurrentConf().getPeers();
+        List<PeerId> voters = node.latestConfiguration().getConf().getPeers();
         return voters.size() <= MOST_VOTERS
                 && !asker.equals(leader)
                 && voters.contains(leader)
                 && voters.contains(asker);
-    }
-
-    /** While entries are in flight, the round also sends the follower the commit index that it waits for. */
-    private boolean knowsAll(PeerId follower) {
-        try {
-            return progress.wasTold(PeerIds.memberId(follower), node.getLastLogIndex());
-        } catch (IllegalStateException stoppedMeanwhile) {
-            return false;
-        }
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.raft.internal.workaround;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 
 /** Reflective access to private members of jraft. Callers look them up at startup, so an incompatible version fails there. */
@@ -29,7 +30,41 @@ public final class JraftInternals {
         }
     }
 
-    static IllegalStateException unsupported(ReflectiveOperationException cause) {
+    static Class<?> nested(Class<?> owner, String name) {
+        try {
+            return Class.forName(owner.getName() + "$" + name, false, owner.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw unsupported(e);
+        }
+    }
+
+    static Object get(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw unsupported(e);
+        }
+    }
+
+    static void set(Field field, Object owner, Object value) {
+        try {
+            field.set(owner, value);
+        } catch (IllegalAccessException e) {
+            throw unsupported(e);
+        }
+    }
+
+    static void invoke(Method method, Object owner, Object... arguments) {
+        try {
+            method.invoke(owner, arguments);
+        } catch (InvocationTargetException e) {
+            throw new IllegalStateException(method.getName() + " failed", e.getCause());
+        } catch (IllegalAccessException e) {
+            throw unsupported(e);
+        }
+    }
+
+    private static IllegalStateException unsupported(ReflectiveOperationException cause) {
         return new IllegalStateException("this version of jraft-core is not supported: " + cause, cause);
     }
 

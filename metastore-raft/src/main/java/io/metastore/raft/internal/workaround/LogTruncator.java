@@ -1,10 +1,8 @@
 package io.metastore.raft.internal.workaround;
 
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.storage.LogManager;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -22,8 +20,7 @@ public final class LogTruncator {
     private static final Duration DISK_TIMEOUT = Duration.ofSeconds(30);
     private static final long POLL_MILLIS = 5;
 
-    private final Field logManager = JraftInternals.field(NodeImpl.class, "logManager");
-    private final NodeImpl node;
+    private final PatchedNode node;
     private final SegmentedLog segments;
     private final long minBytes;
     private final LongPredicate replicated;
@@ -32,7 +29,7 @@ public final class LogTruncator {
      * @param minBytes a shorter prefix is kept, since it may save a follower a snapshot
      * @param replicated whether no reachable follower still needs the entries up to an index
      */
-    public LogTruncator(NodeImpl node, SegmentedLog segments, long minBytes, LongPredicate replicated) {
+    public LogTruncator(PatchedNode node, SegmentedLog segments, long minBytes, LongPredicate replicated) {
         this.node = node;
         this.segments = segments;
         this.minBytes = minBytes;
@@ -56,12 +53,7 @@ public final class LogTruncator {
             log.info("the log is kept for a lagging follower snapshotIndex={}", snapshotIndex);
             return;
         }
-        LogManager manager;
-        try {
-            manager = (LogManager) logManager.get(node);
-        } catch (IllegalAccessException e) {
-            throw JraftInternals.unsupported(e);
-        }
+        LogManager manager = node.internals().log();
         manager.clearBufferedLogs();
         long first = manager.getFirstLogIndex();
         if (!await(() -> segments.firstIndex() >= first || !node.getNodeState().isActive(), DISK_TIMEOUT)) {

@@ -1,16 +1,13 @@
 package io.metastore.raft.internal.workaround;
 
-import static io.metastore.raft.internal.workaround.JraftInternals.field;
-import static io.metastore.raft.internal.workaround.JraftInternals.method;
-import static io.metastore.raft.internal.workaround.JraftInternals.unsupported;
-
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
-import com.alipay.sofa.jraft.core.BallotBox;
 import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
@@ -18,13 +15,11 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
-import com.alipay.sofa.jraft.storage.LogManager;
-import com.alipay.sofa.jraft.util.RepeatedTimer;
 import com.google.protobuf.Message;
-import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.util.List;
-import java.util.concurrent.locks.StampedLock;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.locks.Lock;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,12 +29,8 @@ public final class PatchedNode extends NodeImpl {
 
     private static final Logger log = LoggerFactory.getLogger(PatchedNode.class);
 
-    private final Field ballotBoxField = field(NodeImpl.class, "ballotBox");
-    private final Field logManagerField = field(NodeImpl.class, "logManager");
-    private final Field electionTimerField = field(NodeImpl.class, "electionTimer");
-    private final Field commitIndexField = field(BallotBox.class, "lastCommittedIndex");
-    private final Field commitLockField = field(BallotBox.class, "stampedLock");
-    private final Method getConf = method(NodeImpl.class, "getConf");
+    private final NodeInternals internals = new NodeInternals(this);
+    private volatile boolean initialized;
 
     public PatchedNode(String group, PeerId self) {
         super(group, self);
@@ -50,18 +41,15 @@ public final class PatchedNode extends NodeImpl {
         if (!super.init(options)) {
             return false;
         }
-        try {
-            if (getCurrentConf().size() == 1 && !isLeader()) {
-                resetCommitIndex();
-            }
-            if (getCurrentConf().getLearners().contains(getServerId())) {
-                // jraft starts this timer neither for a learner nor on its promotion, so the new voter would never
-                // campaign. On a learner, a timeout only clears the leader.
-                ((RepeatedTimer) electionTimerField.get(this)).start();
-            }
-        } catch (IllegalAccessException e) {
-            throw unsupported(e);
+        if (getCurrentConf().size() == 1 && !isLeader()) {
+            resetCommitIndex();
         }
+        if (getCurrentConf().getLearners().contains(getServerId())) {
+            // jraft starts this timer neither for a learner nor on its promotion, so the new voter would never
+            // campaign. On a learner, a timeout only clears the leader.
+            internals.electionTimer().start();
+        }
+        initialized = true;
         return true;
     }
 
@@ -69,14 +57,86 @@ public final class PatchedNode extends NodeImpl {
      * With one voter, {@code initBallotBox} takes the whole log for committed, even on other members. Those would apply nothing
      * until the leader's commit index exceeds their last index, which never happens in an idle cluster.
      */
-    private void resetCommitIndex() throws IllegalAccessException {
-        long applied = getLastAppliedLogIndex();
-        StampedLock lock = (StampedLock) commitLockField.get(ballotBox());
-        long stamp = lock.writeLock();
+    private void resetCommitIndex() {
+        internals.resetCommitIndex(getLastAppliedLogIndex());
+    }
+
+    NodeInternals internals() {
+        return internals;
+    }
+
+    Lock exclusiveLock() {
+        return writeLock;
+    }
+
+    /** The applied index including configuration entries. Takes no lock. */
+    public long appliedIndex() {
+        return internals.applier().getLastAppliedIndex();
+    }
+
+    /** Reports each new {@link #appliedIndex} on the apply thread. */
+    public void onApplied(LongConsumer listener) {
+        internals.applier().addLastAppliedLogIndexListener(listener::accept);
+    }
+
+    /** Runs the heartbeat timers of future replicators on {@code loop}. */
+    public void scheduleHeartbeatsOn(ScheduledExecutorService loop) {
+        ReplicatorOptions options = internals.replicatorOptions();
+        options.setTimerManager(new HeartbeatScheduler(loop, options.getDynamicHeartBeatTimeoutMs()));
+    }
+
+    /** Starts replicating to a member that was unreachable, which jraft retries only twice per election timeout. */
+    public void resumeReplication(PeerId member) {
+        if (isLeader(false)) {
+            internals.replicators().checkReplicator(member, true);
+        }
+    }
+
+    /** Runs a task under the read lock, unless that requires waiting. Elections hold the lock across an fsync. */
+    public boolean tryShared(Runnable task) {
+        if (!readLock.tryLock()) {
+            return false;
+        }
         try {
-            commitIndexField.setLong(ballotBox(), applied);
+            task.run();
+            return true;
         } finally {
-            lock.unlockWrite(stamp);
+            readLock.unlock();
+        }
+    }
+
+    /** Runs the handler of a request if it will not block: the lock is free, and no vote or old entry is on the path. */
+    public boolean tryFollow(AppendEntriesRequest request, Runnable handler) {
+        if (!initialized || !writeLock.tryLock()) {
+            return false;
+        }
+        try {
+            boolean routine = isFollowerIn(request.getTerm()) && request.getPrevLogIndex() >= appliedIndex();
+            if (routine) {
+                handler.run();
+            }
+            return routine;
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    private boolean isFollowerIn(long term) {
+        return initialized && getNodeState() == State.STATE_FOLLOWER && internals.term() == term;
+    }
+
+    /** Handles a message of {@link CommitIndexBroadcaster}. If the entry matches, so do all entries before it. */
+    public void handleCommitNotice(AppendEntriesRequest notice) {
+        long index = notice.getPrevLogIndex();
+        readLock.lock();
+        try {
+            if (isFollowerIn(notice.getTerm())
+                    && notice.getPrevLogTerm() != 0
+                    && internals.log().getTerm(index) == notice.getPrevLogTerm()) {
+                internals.ballotBox().setLastCommittedIndex(Math.min(index, notice.getCommittedIndex()));
+            }
+        } finally {
+            readLock.unlock();
         }
     }
 
@@ -86,23 +146,16 @@ public final class PatchedNode extends NodeImpl {
      * @throws IllegalStateException if the node has failed or stopped
      */
     public long commitIndex() {
-        return Math.max(getLastCommittedIndex(), ballotBox().getLastCommittedIndex());
-    }
-
-    private BallotBox ballotBox() {
-        try {
-            return (BallotBox) ballotBoxField.get(this);
-        } catch (IllegalAccessException e) {
-            throw unsupported(e);
-        }
+        return Math.max(getLastCommittedIndex(), internals.ballotBox().getLastCommittedIndex());
     }
 
     /** The latest configuration with its log index and, during joint consensus, the old voters. */
     public ConfigurationEntry latestConfiguration() {
+        readLock.lock();
         try {
-            return (ConfigurationEntry) getConf.invoke(this);
-        } catch (ReflectiveOperationException e) {
-            throw unsupported(e);
+            return internals.configuration();
+        } finally {
+            readLock.unlock();
         }
     }
 
@@ -154,11 +207,7 @@ public final class PatchedNode extends NodeImpl {
     private AppendEntriesRequest withoutCompactedEntries(AppendEntriesRequest request) {
         readLock.lock(); // keeps the log open
         try {
-            return getNodeState().isActive()
-                    ? CompactedEntries.skip(request, (LogManager) logManagerField.get(this))
-                    : request;
-        } catch (IllegalAccessException e) {
-            throw unsupported(e);
+            return getNodeState().isActive() ? CompactedEntries.skip(request, internals.log()) : request;
         } finally {
             readLock.unlock();
         }

@@ -1,18 +1,8 @@
 package io.metastore.raft.internal.workaround;
 
-import static io.metastore.raft.internal.workaround.JraftInternals.field;
-import static io.metastore.raft.internal.workaround.JraftInternals.method;
-import static io.metastore.raft.internal.workaround.JraftInternals.unsupported;
-
-import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.Replicator;
-import com.alipay.sofa.jraft.core.ReplicatorGroupImpl;
-import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.util.ThreadId;
-import java.lang.reflect.Field;
-import java.lang.reflect.Method;
-import java.util.Collection;
-import java.util.Map;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,74 +20,39 @@ public final class StalledReplicatorWatchdog implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(StalledReplicatorWatchdog.class);
 
-    private final NodeImpl node;
+    private final PatchedNode node;
     private final Executor executor;
-    private final Collection<?> replicators;
-    private final Field inflights;
-    private final Field blockTimer;
-    private final Field waitId;
-    private final Field state;
-    private final Method block;
+    private final ReplicatorInternals internals = new ReplicatorInternals();
 
     /**
      * @param node initialized
      * @param executor may wait for a replicator's lock
      * @throws IllegalStateException if the jraft version is incompatible
      */
-    public StalledReplicatorWatchdog(NodeImpl node, Executor executor) {
+    public StalledReplicatorWatchdog(PatchedNode node, Executor executor) {
         this.node = node;
         this.executor = executor;
-        try {
-            Object group = field(NodeImpl.class, "replicatorGroup").get(node);
-            replicators = ((Map<?, ?>)
-                            field(ReplicatorGroupImpl.class, "replicatorMap").get(group))
-                    .values();
-            inflights = field(Replicator.class, "inflights");
-            blockTimer = field(Replicator.class, "blockTimer");
-            waitId = field(Replicator.class, "waitId");
-            state = field(Replicator.class, "state");
-            block = method(Replicator.class, "block", long.class, int.class);
-        } catch (ReflectiveOperationException e) {
-            throw unsupported(e);
-        }
     }
 
     /** Called once per election timeout on the timer thread. */
     @Override
     public void run() {
+        List<ThreadId> replicators = node.internals().replicators().listReplicators();
         if (node.isLeader(false) && !replicators.isEmpty()) {
-            executor.execute(() -> replicators.forEach(id -> resumeIfStalled((ThreadId) id)));
+            executor.execute(() -> replicators.forEach(this::resumeIfStalled));
         }
     }
 
     private void resumeIfStalled(ThreadId id) {
-        Object replicator = id.lock();
+        Replicator replicator = (Replicator) id.lock();
         if (replicator == null) {
             return; // the replicator has stopped
         }
-        boolean locked = true;
-        try {
-            if (isStalled(replicator)) {
-                log.warn("replication has stalled and is restarted replicator={}", replicator);
-                // Same as jraft after a failed RPC: pause, which releases the lock, then probe.
-                state.set(replicator, Replicator.State.Probe);
-                locked = false;
-                block.invoke(replicator, System.currentTimeMillis(), RaftError.EAGAIN.getNumber());
-            }
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(e);
-        } finally {
-            if (locked) {
-                id.unlock();
-            }
+        if (internals.isStalled(replicator)) {
+            log.warn("replication has stalled and is restarted replicator={}", replicator);
+            internals.restart(replicator);
+        } else {
+            id.unlock();
         }
-    }
-
-    /** The state alone is not enough: a failed heartbeat changes it without sending anything. */
-    private boolean isStalled(Object replicator) throws IllegalAccessException {
-        boolean awaitsAnswer = !((Collection<?>) inflights.get(replicator)).isEmpty();
-        boolean pauses = blockTimer.get(replicator) != null;
-        boolean awaitsEntries = waitId.getLong(replicator) >= 0 && state.get(replicator) != Replicator.State.Snapshot;
-        return !awaitsAnswer && !pauses && !awaitsEntries;
     }
 }

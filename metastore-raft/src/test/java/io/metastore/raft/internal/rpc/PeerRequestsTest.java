@@ -20,6 +20,7 @@ import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftObserver;
 import io.metastore.raft.internal.runtime.PeerIds;
+import io.metastore.raft.internal.workaround.PatchedNode;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -198,6 +199,20 @@ class PeerRequestsTest {
             assertThat(follower.committedIndex()).isEqualTo(index);
         }
         assertThat(follower.appliedIndex()).isZero();
+    }
+
+    @Test
+    void commitNoticeCountsOnlyIfTheEntryMatches() throws Exception {
+        call(entryAfter(0)).get();
+        var node = (PatchedNode) NodeManager.getInstance().get(GROUP, PeerIds.of(FOLLOWER));
+
+        node.handleCommitNotice(after(1).setPrevLogTerm(2).setCommittedIndex(1).build());
+        node.handleCommitNotice(after(2).setCommittedIndex(2).build());
+        node.handleCommitNotice(after(2).setPrevLogTerm(0).setCommittedIndex(2).build());
+        assertThat(follower.committedIndex()).isZero();
+
+        node.handleCommitNotice(after(1).setCommittedIndex(1).build());
+        assertThat(follower.committedIndex()).isEqualTo(1);
     }
 
     private static boolean grantsPreVoteToUnknownCandidate(long term, long lastIndex) {

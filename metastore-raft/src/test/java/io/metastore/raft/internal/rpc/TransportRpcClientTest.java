@@ -2,7 +2,6 @@ package io.metastore.raft.internal.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
@@ -15,8 +14,11 @@ import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftObserver;
 import io.metastore.raft.internal.runtime.PeerIds;
 import io.metastore.raft.internal.runtime.PeerProgress;
+import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.JraftGlobals;
+import io.metastore.raft.internal.workaround.JraftSignal;
+import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import java.net.ConnectException;
 import java.util.ArrayDeque;
@@ -36,6 +38,7 @@ class TransportRpcClientTest {
     static {
         // As a member does: jraft reads them once in a JVM, and other tests come after this one.
         JraftGlobals.initialize();
+        JraftSignal.leaveAlone();
     }
 
     private static final long LEADER = 1;
@@ -143,7 +146,8 @@ class TransportRpcClientTest {
                 progress,
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
                 new InstallSnapshotBackoff(timer, () -> {}),
-                new SnapshotRefresh(() -> false, null, System::nanoTime)));
+                new SnapshotRefresh(() -> false, null, System::nanoTime),
+                CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER)))));
         InvokeCallback callback = new InvokeCallback() {
             @Override
             public void complete(Object result, Throwable failure) {
@@ -191,26 +195,5 @@ class TransportRpcClientTest {
         call(true, after(5, 5).setData(ByteString.EMPTY).build()); // looks which entries the other has
         call(true, TimeoutNowRequest.getDefaultInstance());
         assertThat(callsWithEntries).isEqualTo(3);
-    }
-
-    /** jraft's follower believes of no more than it was sent, or is known to have, that it is agreed on. */
-    @Test
-    void aMemberCanBeToldOfAnEntryWhenJraftHasHeardThatItHasIt() {
-        progress.tell((index, known) -> told.add("has " + index + " knows " + known));
-        EntryMeta sixth = EntryMeta.newBuilder()
-                .setTerm(1)
-                .setType(EntryType.ENTRY_TYPE_DATA)
-                .build();
-        PeerTransport.Reply entry = call(true, after(5, 5).addEntries(sixth).build());
-        call(true, 6);
-        assertThat(progress.canBeTold(FOLLOWER, 6)).as("it has not answered").isFalse();
-
-        entry.answered(YES);
-        assertThat(told).hasSize(2);
-        assertThat(told.get(1)).isEqualTo("has 6 knows 5");
-        assertThat(progress.canBeTold(FOLLOWER, 6)).isTrue();
-
-        call(true, after(6, 6).build());
-        assertThat(progress.canBeTold(FOLLOWER, 6)).isFalse();
     }
 }

@@ -28,16 +28,16 @@ class RecoveringFollowerTest {
     void aFollowerThatHasCaughtUpIsNotRecoveringWhenItLagsLater() {
         PeerProgress progress = new PeerProgress();
         progress.snapshotSending(2);
-        progress.taken(2, 1, 5); // a late response
+        progress.taken(2, 5); // a late response
         progress.snapshotSent(2);
         progress.told(2, 150);
         progress.answered(2, 1, 150);
-        progress.taken(2, 1, 150);
+        progress.taken(2, 150);
         assertThat(progress.isAnyRecovering(900, 1, member -> true)).isTrue();
 
         progress.told(2, 299);
         progress.answered(2, 1, 300);
-        progress.taken(2, 1, 300);
+        progress.taken(2, 300);
         assertThat(progress.isAnyRecovering(900, 1, member -> true)).isFalse();
     }
 }

@@ -2,143 +2,92 @@ package io.metastore.raft.internal.workaround;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.lang.reflect.Proxy;
-import java.util.ArrayDeque;
-import java.util.Queue;
-import java.util.concurrent.ScheduledExecutorService;
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class CommitIndexBroadcasterTest {
+    private final List<AppendEntriesRequest> notices = new ArrayList<>();
+    private long commitIndex = 5;
+    private long entryTerm = 2;
 
-    /** The other members. A round is over when the test says so. */
-    private static final class Others implements CommitIndexBroadcaster.Source {
-
-        private final Queue<Runnable> rounds = new ArrayDeque<>();
-        private long agreed;
-        private long told;
-        private int asked;
-        /** What happens while this looks who is due. */
-        private Runnable meanwhile = () -> {};
-
+    private final CommitIndexBroadcaster broadcaster = new CommitIndexBroadcaster(new CommitIndexBroadcaster.Log() {
         @Override
-        public boolean isDue(long index) {
-            boolean due = told < index;
-            meanwhile.run();
-            return due;
+        public long commitIndex() {
+            return commitIndex;
         }
 
         @Override
-        public void send(Runnable done) {
-            asked++;
-            told = agreed;
-            rounds.add(done);
+        public long termAt(long index) {
+            return entryTerm;
         }
+    });
+
+    private void sendEntry(long term, long index, long committed) {
+        var request = AppendEntriesRequest.newBuilder()
+                .setGroupId("local")
+                .setServerId("1:1")
+                .setPeerId("2:1")
+                .setTerm(term)
+                .setPrevLogIndex(index - 1)
+                .setPrevLogTerm(1)
+                .setCommittedIndex(committed)
+                .addEntries(EntryMeta.newBuilder().setTerm(entryTerm).setType(EntryType.ENTRY_TYPE_DATA))
+                .setData(ByteString.EMPTY);
+        broadcaster.sent(2, request.build(), notices::add);
     }
 
-    private final Others others = new Others();
-
-    /** What the timer is to do; the test does it. */
-    private final Queue<Runnable> later = new ArrayDeque<>();
-
-    private final ScheduledExecutorService timer = (ScheduledExecutorService) Proxy.newProxyInstance(
-            CommitIndexBroadcasterTest.class.getClassLoader(),
-            new Class<?>[] {ScheduledExecutorService.class},
-            (proxy, method, arguments) -> {
-                later.add((Runnable) arguments[0]);
-                return null;
-            });
-    private final CommitIndexBroadcaster notice = new CommitIndexBroadcaster(others, timer);
-
-    private void agree(long index, boolean awaited) {
-        others.agreed = index;
-        notice.committed(index, awaited);
-    }
-
-    @Test
-    void entriesThatFollowEachOtherNeedNoHeartbeats() {
-        for (long index = 1; index <= 100; index++) {
-            others.told = index - 1; // as each entry says it of the one before
-            agree(index, false);
-            if (index % 10 == 0) {
-                later.remove().run();
-            }
-        }
-        assertThat(others.asked).isZero();
-
-        later.remove().run();
-        assertThat(others.asked).as("nothing follows the last").isEqualTo(1);
-        others.rounds.remove().run();
-        assertThat(later).isEmpty();
+    private void commit(long index) {
+        commitIndex = index;
+        broadcaster.broadcast();
     }
 
     @Test
-    void anEntryThatAnotherMemberWaitsForIsToldWithoutWaiting() {
-        agree(1, false);
-        agree(2, true);
-        assertThat(later).hasSize(2);
-        Runnable look = later.remove();
+    void sendsOneHeartbeatThatNamesTheCommittedEntry() {
+        sendEntry(2, 6, 5);
+        sendEntry(3, 7, 5);
+        commit(6);
+        commit(6);
 
-        later.remove().run();
-        assertThat(others.asked).isEqualTo(1);
-        others.rounds.remove().run();
-
-        look.run();
-        assertThat(later).as("the second has its moment too").hasSize(1);
-        later.remove().run();
-        assertThat(others.asked).as("all is told").isEqualTo(1);
-        assertThat(later).isEmpty();
+        assertThat(notices).singleElement().satisfies(notice -> {
+            assertThat(JraftInternals.isHeartbeat(notice)).isTrue();
+            assertThat(notice.getTerm()).isEqualTo(3);
+            assertThat(notice.getPrevLogIndex()).isEqualTo(6);
+            assertThat(notice.getPrevLogTerm()).isEqualTo(2);
+            assertThat(notice.getCommittedIndex()).isEqualTo(6);
+        });
     }
 
     @Test
-    void whatIsAgreedOnDuringARoundIsToldAfterIt() {
-        agree(1, true);
-        later.remove().run();
-        agree(2, true);
-        agree(3, false);
-        later.remove().run();
-        assertThat(others.asked).as("one at a time").isEqualTo(1);
+    void laggingFollowerLearnsTheIndexFromItsEntries() {
+        sendEntry(2, 5, 5);
+        commit(6);
+        sendEntry(2, 6, 6);
 
-        others.rounds.remove().run();
-        later.remove().run();
-        assertThat(others.asked).isEqualTo(2);
-        assertThat(others.told).isEqualTo(3);
-        others.rounds.remove().run();
-        assertThat(later).isEmpty();
-    }
-
-    /** Else its client would wait for the next heartbeat of jraft's. */
-    @Test
-    void whoTakesAnEntryAfterTheOthersIsToldThen() {
-        agree(1, true);
-        later.remove().run();
-        others.rounds.remove().run();
-
-        others.told = 0;
-        notice.taken(1, 0);
-        later.remove().run();
-        assertThat(others.asked).isEqualTo(2);
-        others.rounds.remove().run();
-
-        notice.taken(1, 1);
-        notice.taken(2, 1);
-        assertThat(later).as("it knows, and of the second nobody does").isEmpty();
+        assertThat(notices).isEmpty();
     }
 
     @Test
-    void whatIsTakenWhileTheTimerLooksIsNotForgotten() {
-        agree(1, false);
-        others.told = 1;
-        others.meanwhile = () -> {
-            others.meanwhile = () -> {};
-            others.told = 0;
-            notice.taken(1, 0);
-        };
-        later.remove().run();
-        assertThat(others.asked).isZero();
+    void notifiesWhenACommitOvertakesTheRequest() {
+        commit(6);
+        sendEntry(2, 6, 5);
 
-        later.remove().run();
-        assertThat(others.asked).isEqualTo(1);
+        assertThat(notices).hasSize(1);
+    }
+
+    /** Term 0 would match on a follower that lacks the entry. */
+    @Test
+    void doesNotNameACompactedEntry() {
+        sendEntry(2, 6, 5);
+        entryTerm = 0;
+        commit(6);
+
+        assertThat(notices).isEmpty();
     }
 }

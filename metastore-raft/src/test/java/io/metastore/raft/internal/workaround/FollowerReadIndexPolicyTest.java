@@ -91,14 +91,15 @@ class FollowerReadIndexPolicyTest {
     }
 
     @Test
-    void whileAnEntryIsUnderWayThereIsARound() throws Exception {
+    void followerReadDoesNotWaitForAnUncommittedEntry() throws Exception {
         start(3);
         long agreed = group.node(leader).lastLogIndex();
         heartbeatsAreLost = true;
         group.node(leader).propose(new CounterMachine.Add(1));
         LocalGroup.eventually("an entry in the log", () -> group.node(leader).lastLogIndex() > agreed);
 
-        assertIsRefused(follower);
+        assertThat(group.read(follower).get(10, TimeUnit.SECONDS))
+                .isEqualTo(group.machine(leader).sum());
     }
 
     @Test

@@ -1,0 +1,97 @@
+package io.metastore.server.peer;
+
+import io.grpc.Attributes;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.metastore.server.transport.ProtocolDetector;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.AsciiString;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+
+/**
+ * Routes a peer connection to the framed protocol or to gRPC by its {@link Preface}. {@link ProtocolDetector} runs
+ * first, so both protocols get the same TLS and certificate checks.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
+final class PeerNegotiation implements InternalProtocolNegotiator.ProtocolNegotiator {
+    private static final long HANDSHAKE_SECONDS = 10;
+
+    private final ProtocolDetector.Offer offer;
+    private final BiFunction<Channel, Future<?>, ChannelHandler> framed;
+
+    /** @param framed creates the handler of a connection, which cancels the given timeout after its handshake */
+    PeerNegotiation(ProtocolDetector.Offer offer, BiFunction<Channel, Future<?>, ChannelHandler> framed) {
+        this.offer = offer;
+        this.framed = framed;
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        return new ProtocolDetector(offer, (context, session, commonName) -> context.pipeline()
+                .replace(context.name(), null, new Router(context.channel(), grpc)));
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return AsciiString.of("http");
+    }
+
+    @Override
+    public void close() {}
+
+    private final class Router extends ChannelInboundHandlerAdapter {
+        private final GrpcHttp2ConnectionHandler grpc;
+        private final Future<?> timeout;
+        private int matched;
+
+        Router(Channel channel, GrpcHttp2ConnectionHandler grpc) {
+            this.grpc = grpc;
+            this.timeout = channel.eventLoop().schedule(() -> channel.close(), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
+            channel.closeFuture().addListener(closed -> timeout.cancel(false));
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ByteBuf input = (ByteBuf) message;
+            while (matched < Preface.OFFER.length
+                    && input.isReadable()
+                    && input.getByte(input.readerIndex()) == Preface.OFFER[matched]) {
+                input.skipBytes(1);
+                matched++;
+            }
+            if (matched == Preface.OFFER.length) {
+                useFrames(context);
+                context.fireChannelRead(input);
+            } else if (input.isReadable()) {
+                timeout.cancel(false);
+                context.pipeline().replace(this, null, grpc);
+                grpc.handleProtocolNegotiationCompleted(Attributes.EMPTY, null);
+                context.fireChannelRead(
+                        Unpooled.wrappedBuffer(Unpooled.copiedBuffer(Preface.OFFER, 0, matched), input));
+            } else {
+                input.release();
+            }
+        }
+
+        private void useFrames(ChannelHandlerContext context) {
+            // The later handlers wait for gRPC's negotiation. gRPC sees the close through the channel's close future.
+            while (context.pipeline().last() != this) {
+                context.pipeline().removeLast();
+            }
+            context.writeAndFlush(Unpooled.copyInt(Preface.ACCEPT));
+            context.pipeline().replace(this, null, framed.apply(context.channel(), timeout));
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            context.close();
+        }
+    }
+}

@@ -80,7 +80,11 @@ public final class QuotaCompactor {
 
     /** Call it every {@link #INTERVAL}, because replicated writes fill the store too. Does not block. */
     public void tick() {
-        Pass pass = startIfDue(store.level(0), 0);
+        double level = store.level(0);
+        if (level <= TARGET_LEVEL) {
+            startLevel = START_LEVEL; // a client or another member has compacted
+        }
+        Pass pass = startIfDue(level, 0);
         if (pass != null && nanoTime.getAsLong() - pass.startNanos() > MAX_WRITE_DELAY.toNanos()) {
             pass.admitsWrites().complete(null);
         }
@@ -112,7 +116,10 @@ public final class QuotaCompactor {
     }
 
     private boolean isDue(double level) {
-        return canDisarm() || ((level >= startLevel || store.hasAlarm()) && (hasHistory() || store.isFragmented()));
+        if (level < START_LEVEL) {
+            return store.hasAlarm() && (canDisarm() || hasHistory());
+        }
+        return canDisarm() || store.isFragmented() || (hasHistory() && (level >= startLevel || store.hasAlarm()));
     }
 
     private boolean hasHistory() {

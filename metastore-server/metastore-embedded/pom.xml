@@ -9,7 +9,7 @@
   </parent>
   <artifactId>metastore-embedded</artifactId>
   <name>MetaStore Embedded</name>
-  <description>An embedded member, its client and test clusters, with relocated dependencies</description>
+  <description>An embedded member, an in-process and remote client, recipes and test clusters, with relocated dependencies</description>
   <properties>
     <module.name>metastore.embedded</module.name>
   </properties>
@@ -195,6 +195,10 @@
                 <relocation>
                   <pattern>io.metastore.api</pattern>
                   <shadedPattern>io.metastore.shaded.api</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.metastore.internal</pattern>
+                  <shadedPattern>io.metastore.shaded.internal</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>io.metastore.raft</pattern>

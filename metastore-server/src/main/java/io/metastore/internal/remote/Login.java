@@ -1,0 +1,53 @@
+package io.metastore.internal.remote;
+
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.AuthGrpc;
+import io.metastore.api.rpc.AuthenticateRequest;
+import io.metastore.internal.remote.CallException.Stage;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** A user's credentials and current token. Concurrent requests share one Authenticate call. Thread-safe. */
+public final class Login {
+    static final String NO_TOKEN = "";
+
+    private final AuthenticateRequest request;
+    private final AtomicReference<@Nullable CompletableFuture<String>> current = new AtomicReference<>();
+
+    public Login(String user, String password) {
+        request = AuthenticateRequest.newBuilder()
+                .setName(user)
+                .setPassword(password)
+                .build();
+    }
+
+    /** Returns the token, or {@link #NO_TOKEN} while authentication is disabled. */
+    CompletableFuture<String> token(Invoker invoker) {
+        CompletableFuture<String> fresh = new CompletableFuture<>();
+        CompletableFuture<String> existing = current.compareAndExchange(null, fresh);
+        if (existing != null) {
+            return existing;
+        }
+        invoker.withLogin(null).call(AuthGrpc.getAuthenticateMethod(), request).whenComplete((response, failure) -> {
+            if (failure == null) {
+                fresh.complete(response.getToken());
+                return;
+            }
+            CallException cause = CallException.from(failure);
+            if (cause.error() == EtcdError.AUTH_NOT_ENABLED) {
+                fresh.complete(NO_TOKEN);
+            } else {
+                invalidate(fresh);
+                // The request that needs the token was never sent, whatever became of the login.
+                fresh.completeExceptionally(
+                        cause.stage() == Stage.SENT ? new CallException(cause.status(), Stage.NOT_SENT) : cause);
+            }
+        });
+        return fresh;
+    }
+
+    void invalidate(CompletableFuture<String> token) {
+        current.compareAndSet(token, null);
+    }
+}

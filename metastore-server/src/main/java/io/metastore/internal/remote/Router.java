@@ -1,0 +1,23 @@
+package io.metastore.internal.remote;
+
+import java.util.function.Consumer;
+
+/** Selects the member for each call. */
+public interface Router {
+    /**
+     * Returns the current route without blocking.
+     *
+     * @throws CallException if no member is available
+     */
+    Route route();
+
+    /** Whether calls cross a network. They then require a leader, and wait for a failover until their timeout. */
+    default boolean isRemote() {
+        return false;
+    }
+
+    /** Passes a router for each known member to {@code action}, in turn. It is valid only during that call. */
+    default void forEachMember(Consumer<Router> action) {
+        action.accept(this);
+    }
+}

@@ -1,0 +1,206 @@
+package io.metastore.internal.remote;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.StatusRequest;
+import io.metastore.internal.remote.CallException.Stage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/** One request and its attempts, of which at most one is in flight. */
+final class UnaryCall<Q, R> {
+    private static final int MAX_IMMEDIATE_RETRIES = 2;
+    private static final long MAX_PAUSE_MILLIS = 200;
+
+    private final Invoker invoker;
+    private final MethodDescriptor<Q, R> method;
+    private final Q request;
+    private final CompletableFuture<R> response = new CompletableFuture<>();
+
+    // Owned by the current attempt.
+    private int immediateRetries;
+    private long pauseMillis = 5;
+
+    // The lock orders the timeout and the next attempt: a request that is reported as not sent must never be sent.
+    @GuardedBy("this")
+    private @Nullable Attempt inFlight;
+
+    @GuardedBy("this")
+    private boolean expired;
+
+    private volatile @Nullable CallException lastFailure;
+
+    UnaryCall(Invoker invoker, MethodDescriptor<Q, R> method, Q request) {
+        this.invoker = invoker;
+        this.method = method;
+        this.request = request;
+    }
+
+    CompletableFuture<R> start() {
+        attempt();
+        if (!response.isDone()) { // a cached in-process read needs no timer
+            Future<?> timeout = invoker.timer().schedule(invoker.timeout(), this::expire);
+            response.whenComplete((value, failure) -> timeout.cancel(false));
+        }
+        return response;
+    }
+
+    void attempt() {
+        if (response.isDone()) {
+            return;
+        }
+        CompletableFuture<String> token = invoker.token();
+        token.whenComplete((value, loginFailure) -> {
+            try {
+                send(token, token.join());
+            } catch (RuntimeException failure) {
+                retryOrFail(token, CallException.from(failure));
+            }
+        });
+    }
+
+    private void send(CompletableFuture<String> token, String tokenValue) {
+        Attempt attempt = new Attempt(invoker.router().route(), token);
+        synchronized (this) {
+            if (expired) {
+                return;
+            }
+            inFlight = attempt;
+        }
+        attempt.send(Headers.of(tokenValue, invoker.router().isRemote() && !(request instanceof StatusRequest)));
+    }
+
+    private void retryOrFail(CompletableFuture<String> token, CallException failure) {
+        lastFailure = failure;
+        boolean isStale = invoker.discardIfStale(token, failure);
+        boolean isSafe = isStale || failure.isUnprocessed() || Idempotence.holdsFor(request);
+        boolean now =
+                (isStale || failure.error() == EtcdError.LEADER_CHANGED) && immediateRetries++ < MAX_IMMEDIATE_RETRIES;
+        boolean later = invoker.router().isRemote()
+                && (isStale || failure.isTransient())
+                && (failure.stage() == Stage.SENT || failure.stage() == Stage.NOT_SENT);
+        if (!isSafe || !(now || later)) {
+            response.completeExceptionally(failure);
+            return;
+        }
+        synchronized (this) {
+            inFlight = null;
+        }
+        if (now) {
+            attempt();
+        } else {
+            pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
+            invoker.timer().retry(Duration.ofMillis(pauseMillis), this);
+        }
+    }
+
+    private void expire() {
+        Attempt attempt;
+        synchronized (this) {
+            expired = true;
+            attempt = inFlight;
+        }
+        Status timeout = Status.DEADLINE_EXCEEDED.withDescription(invoker.timeoutMessage() + obstacle());
+        if (response.completeExceptionally(new CallException(timeout, attempt == null ? Stage.NOT_SENT : Stage.SENT))
+                && attempt != null) {
+            attempt.route.onTimeout(attempt.sentNanos);
+            attempt.started.thenAccept(call -> call.cancel(invoker.timeoutMessage(), null));
+        }
+    }
+
+    private String obstacle() {
+        try {
+            invoker.router().route();
+        } catch (CallException unreachable) {
+            return ": " + unreachable.getMessage();
+        }
+        CallException last = lastFailure;
+        return last == null ? "" : ": " + last.getMessage();
+    }
+
+    /** Call only between attempts. */
+    void abort() {
+        response.completeExceptionally(CallException.closed());
+    }
+
+    private final class Attempt extends ClientCall.Listener<R> {
+        private final Route route;
+        private final CompletableFuture<String> token;
+        private final long sentNanos = System.nanoTime();
+        private final StreamWitness witness = new StreamWitness();
+        /** A call is not thread-safe, so the timeout can cancel it only after it is sent. */
+        private final CompletableFuture<ClientCall<Q, R>> started = new CompletableFuture<>();
+
+        Attempt(Route route, CompletableFuture<String> token) {
+            this.route = route;
+            this.token = token;
+        }
+
+        void send(Metadata headers) {
+            ClientCall<Q, R> call = route.channel()
+                    .newCall(
+                            method,
+                            invoker.router().isRemote()
+                                    ? CallOptions.DEFAULT.withStreamTracerFactory(witness)
+                                    : CallOptions.DEFAULT);
+            call.start(this, headers);
+            call.request(1);
+            call.sendMessage(request);
+            // In process the handler runs here, and a pending interrupt would close any file channel that it reads.
+            boolean interrupted = Thread.interrupted();
+            try {
+                call.halfClose();
+            } finally {
+                if (interrupted) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+            started.complete(call);
+        }
+
+        @Override
+        public void onMessage(R message) {
+            route.onResponse();
+            response.complete(message);
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            if (response.isDone()) {
+                return;
+            }
+            boolean sent = witness.hadStream || !invoker.router().isRemote();
+            CallException failure = new CallException(status, sent ? Stage.SENT : Stage.NOT_SENT);
+            if (failure.isServerTimeout()) {
+                route.onTimeout(sentNanos);
+            } else if (failure.isTransient()) {
+                route.onFailure();
+            }
+            retryOrFail(token, failure);
+        }
+    }
+
+    /** gRPC reports a failed connect and a broken connection alike. Only after the latter was there a stream. */
+    private static final class StreamWitness extends ClientStreamTracer.Factory {
+        private volatile boolean hadStream;
+
+        @Override
+        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+            return new ClientStreamTracer() {
+                @Override
+                public void streamCreated(Attributes transport, Metadata sent) {
+                    hadStream = true;
+                }
+            };
+        }
+    }
+}

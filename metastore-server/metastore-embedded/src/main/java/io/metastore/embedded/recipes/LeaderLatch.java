@@ -1,0 +1,82 @@
+package io.metastore.embedded.recipes;
+
+import static java.util.Objects.requireNonNull;
+
+import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.Leadership;
+import io.metastore.embedded.client.MetaStoreClient;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Campaigns in an election, and again after every loss. Closing it resigns. {@link MetaStoreClient#withLockTtl} sets how long a
+ * crashed leader blocks its successor.
+ *
+ * <p>A leader can be deposed before it notices. Protect its writes with {@link Leadership#guard} or
+ * {@link Leadership#fencingToken}.
+ */
+public final class LeaderLatch extends Recipe {
+    private static final long FAILED_LISTENER_PAUSE_MILLIS = 1000;
+
+    /** Receives the two calls in alternation. They should start and stop the leader's work, and not do it. */
+    public interface Listener {
+        /** If this throws, the latch resigns and campaigns again. Closing the leadership has the same effect. */
+        void onElected(Leadership leadership);
+
+        /** Also called when the latch is closed, before it admits a successor. */
+        default void onLost() {}
+    }
+
+    private final AsyncMetaStoreClient client;
+    private final String election;
+    private final String value;
+    private final Listener listener;
+    private volatile @Nullable Leadership term;
+
+    private LeaderLatch(MetaStoreClient client, String election, String value, Listener listener) {
+        super(requireName(election));
+        this.client = client.async();
+        this.election = election;
+        this.value = requireNonNull(value, "value");
+        this.listener = requireNonNull(listener, "listener");
+    }
+
+    /** Starts a latch for callers that poll {@link #leadership}. */
+    public static LeaderLatch start(MetaStoreClient client, String election, String value) {
+        return start(client, election, value, leadership -> {});
+    }
+
+    /** Starts to campaign in the background. Observers see {@code value} while this latch leads. */
+    public static LeaderLatch start(MetaStoreClient client, String election, String value, Listener listener) {
+        LeaderLatch latch = new LeaderLatch(client, election, value, listener);
+        latch.launch();
+        return latch;
+    }
+
+    /** Returns the leadership while this latch holds it. Sends no request. */
+    public Optional<Leadership> leadership() {
+        return Optional.ofNullable(term).filter(Leadership::isHeld);
+    }
+
+    @Override
+    void runOnce() {
+        await(client.leader(election)); // reveals wrong credentials, and waits for a quorum before creating a lease
+        markReady();
+        boolean accepted;
+        try (Leadership won = await(client.campaign(election, value))) {
+            term = won;
+            try {
+                accepted = callListener(() -> listener.onElected(won));
+                if (accepted) {
+                    await(won.whenLost());
+                }
+            } finally {
+                term = null;
+                callListener(listener::onLost);
+            }
+        }
+        if (!accepted) {
+            pause(FAILED_LISTENER_PAUSE_MILLIS);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.metastore.embedded.recipes;
+
+import static java.util.Objects.requireNonNull;
+
+import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Watch;
+import io.metastore.embedded.client.WatchEvent;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+
+/**
+ * A local copy of the keys with a prefix, which must be UTF-8. Reads send no request, and are stale during an outage. The
+ * changes of one transaction become visible one by one.
+ *
+ * <p>The listener receives a put for each initial key, and then each change after the cache has applied it. If the cache has
+ * missed changes that are compacted, it lists the keys again and reports only the difference. Deletions then carry the revision
+ * of the listing.
+ */
+public final class PrefixCache extends Recipe {
+    private final AsyncMetaStoreClient client;
+    private final String prefix;
+    private final Consumer<WatchEvent> listener;
+    private volatile NavigableMap<String, KeyValue> entries = new ConcurrentSkipListMap<>();
+
+    private PrefixCache(MetaStoreClient client, String prefix, Consumer<WatchEvent> listener) {
+        super(prefix);
+        this.client = client.async();
+        this.prefix = prefix;
+        this.listener = requireNonNull(listener, "listener");
+    }
+
+    /** Starts a cache without a listener. */
+    public static PrefixCache start(MetaStoreClient client, String prefix) {
+        return start(client, prefix, event -> {});
+    }
+
+    /** Starts to load in the background; see {@link #whenReady}. The empty prefix matches all keys. */
+    public static PrefixCache start(MetaStoreClient client, String prefix, Consumer<WatchEvent> listener) {
+        PrefixCache cache = new PrefixCache(client, prefix, listener);
+        cache.launch();
+        return cache;
+    }
+
+    /** Looks up a whole key, including the prefix. */
+    public Optional<KeyValue> get(String key) {
+        return Optional.ofNullable(entries.get(key));
+    }
+
+    /** Returns a copy of the entries, sorted by key. */
+    public List<KeyValue> entries() {
+        return List.copyOf(entries.values());
+    }
+
+    @Override
+    void runOnce() {
+        NavigableMap<String, KeyValue> listed = new ConcurrentSkipListMap<>();
+        long revision = scan(client, prefix, entry -> listed.put(entry.key(), entry));
+        Map<String, KeyValue> before = entries;
+        entries = listed;
+        listed.values().stream()
+                .filter(entry -> !entry.equals(before.get(entry.key())))
+                .sorted(Comparator.comparingLong(KeyValue::modRevision))
+                .forEach(entry -> report(new WatchEvent(entry.key(), entry.modRevision(), Optional.of(entry))));
+        before.keySet().stream()
+                .filter(key -> !listed.containsKey(key))
+                .forEach(key -> report(new WatchEvent(key, revision, Optional.empty())));
+        markReady();
+        // A watch delivers nothing after it has failed, so its events never overlap the next listing.
+        try (Watch watch = await(client.watchPrefix(prefix, revision + 1, this::apply))) {
+            await(watch.whenClosed());
+        }
+    }
+
+    private void apply(WatchEvent event) {
+        event.current().ifPresentOrElse(entry -> entries.put(event.key(), entry), () -> entries.remove(event.key()));
+        report(event);
+    }
+
+    private void report(WatchEvent event) {
+        callListener(() -> listener.accept(event));
+    }
+}

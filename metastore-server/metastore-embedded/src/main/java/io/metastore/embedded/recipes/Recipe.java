@@ -1,0 +1,190 @@
+package io.metastore.embedded.recipes;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.KeyValue;
+import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Page;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.Watch;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A background task with one daemon thread, which starts again after every failure until it or its client is closed.
+ * Thread-safe. A recipe calls its listener on one thread at a time, and logs the exceptions that it throws.
+ */
+public abstract sealed class Recipe implements AutoCloseable
+        permits LeaderLatch, LeaderObserver, PrefixCache, Registration {
+    private static final Logger LOG = LoggerFactory.getLogger(Recipe.class);
+    private static final Set<Reason> MISCONFIGURED =
+            Set.of(Reason.INVALID_REQUEST, Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED);
+    private static final int PAGE_SIZE = 500;
+    private static final long MIN_PAUSE_MILLIS = 50;
+    private static final long MAX_PAUSE_MILLIS = 500;
+    /** Longer, because members rate-limit wrong passwords by address. */
+    private static final long MISCONFIGURED_PAUSE_MILLIS = 5000;
+
+    private final String key;
+    private final Thread thread = new Thread(this::run, "metastore-recipe");
+    private final CompletableFuture<Void> ready = new CompletableFuture<>();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+    private final CountDownLatch closing = new CountDownLatch(1);
+    /** Closing cancels this instead of interrupting the thread, which may be running a listener. */
+    private volatile @Nullable CompletableFuture<?> awaited;
+
+    Recipe(String key) {
+        this.key = requireNonNull(key);
+    }
+
+    /**
+     * Completes when the recipe has first registered or loaded its keys, or for a latch has reached the cluster. Until then a
+     * wrong password, a missing permission or an invalid request fails this future and stops the recipe.
+     */
+    public final CompletableFuture<Void> whenReady() {
+        // A dependent stage must not block the recipe's thread.
+        return ready.isDone() ? ready.copy() : ready.thenRunAsync(() -> {});
+    }
+
+    /** Completes when the recipe has stopped; exceptionally unless {@link #close} stopped it. */
+    public final CompletableFuture<Void> whenClosed() {
+        return closed.copy();
+    }
+
+    /** Stops the recipe, and waits until it has released its lease and watch. Idempotent, and safe in its own listener. */
+    @Override
+    public final void close() {
+        closing.countDown();
+        CompletableFuture<?> pending = awaited;
+        if (pending != null) {
+            pending.cancel(false);
+        }
+        if (!thread.equals(Thread.currentThread())) {
+            closed.exceptionally(failure -> null).join();
+        }
+    }
+
+    /** Does the recipe's work, and returns or throws when it must start again. */
+    abstract void runOnce();
+
+    /** Releases the resources that outlive {@link #runOnce}. */
+    void release() {}
+
+    final void launch() {
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    final void markReady() {
+        ready.complete(null);
+    }
+
+    private boolean isClosing() {
+        return closing.getCount() == 0;
+    }
+
+    private void run() {
+        try {
+            try {
+                repeat();
+            } finally {
+                release();
+            }
+            ready.completeExceptionally(new RejectedException(Reason.CLOSED, "the recipe is closed"));
+            closed.complete(null);
+        } catch (Throwable failure) {
+            if (!(failure instanceof MetaStoreException known && known.reason() == Reason.CLOSED)) {
+                LOG.error("{} stopped key={}", getClass().getSimpleName(), key, failure);
+            }
+            ready.completeExceptionally(failure);
+            closed.completeExceptionally(failure);
+        }
+    }
+
+    private void repeat() {
+        long pauseMillis = 0;
+        while (!isClosing()) {
+            try {
+                runOnce();
+                pauseMillis = 0;
+            } catch (CancellationException byClose) {
+                return;
+            } catch (MetaStoreException failure) {
+                boolean misconfigured = MISCONFIGURED.contains(failure.reason());
+                if (failure.reason() == Reason.CLOSED || (misconfigured && !ready.isDone())) {
+                    throw failure;
+                }
+                if (pauseMillis == 0 || misconfigured) {
+                    LOG.warn("{} is retrying key={} error={}", getClass().getSimpleName(), key, failure.getMessage());
+                }
+                pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis + MIN_PAUSE_MILLIS);
+                pause(misconfigured ? MISCONFIGURED_PAUSE_MILLIS : pauseMillis);
+            }
+        }
+    }
+
+    /** Returns early when the recipe is closed. */
+    final void pause(long millis) {
+        var unused = Uninterruptibles.awaitUninterruptibly(closing, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Waits for a result. Throws {@link CancellationException} when the recipe is closed. */
+    final <T> T await(CompletableFuture<T> result) {
+        awaited = result;
+        if (isClosing()) {
+            result.cancel(false);
+        }
+        try {
+            return result.join();
+        } catch (CompletionException failed) {
+            throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
+        }
+    }
+
+    /** Waits until the watch closes or its listener completes {@code signal}, and closes the watch. */
+    final void awaitSignal(CompletableFuture<Watch> opening, CompletableFuture<?> signal) {
+        try (Watch watch = await(opening)) {
+            await(CompletableFuture.anyOf(signal, watch.whenClosed()));
+        }
+    }
+
+    /** Passes all keys with a prefix to {@code action}, and returns their revision. */
+    final long scan(AsyncMetaStoreClient client, String prefix, Consumer<KeyValue> action) {
+        Page page = await(client.scan(prefix, PAGE_SIZE));
+        page.entries().forEach(action);
+        while (page.hasNext()) {
+            page = await(page.next());
+            page.entries().forEach(action);
+        }
+        return page.revision();
+    }
+
+    /** Returns false if the listener threw. */
+    final boolean callListener(Runnable listener) {
+        try {
+            listener.run();
+            return true;
+        } catch (RuntimeException failure) {
+            LOG.error("the listener of a {} failed key={}", getClass().getSimpleName(), key, failure);
+            return false;
+        }
+    }
+
+    static String requireName(String name) {
+        if (name.isEmpty()) {
+            throw new IllegalArgumentException("the key or election name is empty");
+        }
+        return name;
+    }
+}

@@ -1,14 +1,20 @@
 package io.metastore.embedded;
 
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.internal.ClientRuntime;
 import io.metastore.embedded.internal.Flags;
+import io.metastore.embedded.internal.Join;
 import io.metastore.embedded.internal.LocalMember;
+import io.metastore.embedded.internal.LocalRouter;
 import io.metastore.embedded.internal.TempDirectory;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +49,7 @@ public final class MetaStore implements AutoCloseable {
     private MetaStore(LocalMember member, @Nullable TempDirectory temporary) {
         this.member = member;
         this.temporary = temporary;
-        this.client = runtime.newClient(member::channel);
+        this.client = runtime.newClient(LocalRouter.of(member::channel));
         this.terminated = member.server().whenTerminated().whenComplete((done, failure) -> release());
         this.ready = member.whenReady().handle((done, failure) -> {
             if (failure == null) {
@@ -66,6 +73,31 @@ public final class MetaStore implements AutoCloseable {
     /** Configures a durable member that keeps its state in RocksDB. The application must depend on {@code org.rocksdb:rocksdbjni}. */
     public static Builder onDisk(Path dataDir) {
         return new Builder("rocksdb").dataDir(dataDir);
+    }
+
+    /**
+     * Connects to a MetaStore or etcd cluster, and starts no member. For TLS files and passwords, see {@link #remote}.
+     *
+     * @param endpoints client URLs of one cluster, such as {@code http://10.0.0.1:2379}, or comma-separated lists of them
+     * @throws IllegalArgumentException if an endpoint is malformed
+     */
+    public static RemoteClient connect(String... endpoints) {
+        return remote(endpoints).connect();
+    }
+
+    /** Like {@link #connect(String...)}. */
+    public static RemoteClient connect(Collection<URI> endpoints) {
+        return remote(endpoints).connect();
+    }
+
+    /** Configures a client of a MetaStore or etcd cluster. The endpoints are as for {@link #connect(String...)}. */
+    public static RemoteBuilder remote(String... endpoints) {
+        return new RemoteBuilder(List.of(endpoints));
+    }
+
+    /** Like {@link #remote(String...)}. */
+    public static RemoteBuilder remote(Collection<URI> endpoints) {
+        return new RemoteBuilder(endpoints.stream().map(URI::toString).toList());
     }
 
     /** Returns the in-process client. It rejects requests until the member is ready. */
@@ -108,6 +140,21 @@ public final class MetaStore implements AutoCloseable {
         return terminated.copy();
     }
 
+    /**
+     * Removes this member from its cluster permanently, and closes it. Its data directory cannot be used again.
+     *
+     * @throws io.metastore.embedded.client.MetaStoreException if the cluster refuses, for example to lose its last member
+     */
+    public void leave() {
+        leave(client);
+    }
+
+    /** Like {@link #leave()}, through a client that has the root role. */
+    public void leave(MetaStoreClient root) {
+        member.leave(root.admin());
+        release();
+    }
+
     /** Transfers Raft leadership and stops the member. Watches fail; leases and locks that are still open expire. Idempotent. */
     @Override
     public void close() {
@@ -133,7 +180,11 @@ public final class MetaStore implements AutoCloseable {
 
     /** The settings of a member. By default it forms a cluster of its own. Not thread-safe. */
     public static final class Builder {
+        private static final Set<Flag> SPACE_FLAGS =
+                Set.of(Flag.QUOTA_BACKEND_BYTES, Flag.AUTO_COMPACTION_MODE, Flag.AUTO_COMPACTION_RETENTION);
+
         private final Map<Flag, String> flags = new EnumMap<>(Flag.class);
+        private @Nullable MetaStoreClient joinThrough;
 
         private Builder(String engine) {
             flags.put(Flag.STORAGE_ENGINE, engine);
@@ -154,7 +205,7 @@ public final class MetaStore implements AutoCloseable {
 
         /**
          * Makes this member one of the initial members of a cluster. It listens on its own peer URL. If that URL has a DNS name,
-         * also set {@code --listen-peer-urls} to an IP address.
+         * also set {@code --listen-peer-urls} to an IP address. To add a member to a running cluster, use {@link #join}.
          *
          * @param name this member's key in {@code peerUrls}
          * @param peerUrls the name and peer URL of every initial member; the same on all of them
@@ -164,6 +215,7 @@ public final class MetaStore implements AutoCloseable {
             if (own == null) {
                 throw new IllegalArgumentException("member " + name + " is not one of " + peerUrls.keySet());
             }
+            joinThrough = null;
             flags.put(Flag.NAME, name);
             flags.replace(Flag.LISTEN_PEER_URLS, "", own.toString());
             flags.put(Flag.INITIAL_ADVERTISE_PEER_URLS, own.toString());
@@ -176,8 +228,43 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
+         * Joins a running MetaStore cluster: the start adds this member as a learner, and it is ready once it has caught up and
+         * votes. Keep the call for later starts. They complete an interrupted join, or restart the member even if
+         * {@code cluster} is unreachable.
+         *
+         * @param peerUrl the URL on which this member listens for peers, as in {@link #cluster}
+         * @param cluster a client of the cluster, with the root role. It can be closed once the member is ready.
+         */
+        public Builder join(String name, URI peerUrl, MetaStoreClient cluster) {
+            if (peerUrl.getPort() == 0) {
+                throw new IllegalArgumentException("a joining member needs a fixed peer port: " + peerUrl);
+            }
+            cluster(name, Map.of(name, peerUrl));
+            joinThrough = Objects.requireNonNull(cluster, "cluster");
+            return this;
+        }
+
+        /**
+         * Compacts history by age instead of near the quota. The history of this period must fit in the quota.
+         *
+         * @throws IllegalArgumentException if the retention is shorter than a second
+         */
+        public Builder retainHistory(Duration retention) {
+            if (retention.toSeconds() < 1) {
+                throw new IllegalArgumentException("the retention must be at least a second: " + retention);
+            }
+            return flags(
+                    "--auto-compaction-mode=periodic", "--auto-compaction-retention=" + retention.toMillis() + "ms");
+        }
+
+        /** Never compacts, as etcd by default. A full store then rejects writes until {@code admin().reclaimSpace()}. */
+        public Builder retainAllHistory() {
+            return flags("--auto-compaction-mode=periodic", "--auto-compaction-retention=0");
+        }
+
+        /**
          * Sets the memory that the member may use: at least 32 MiB, and 256 MiB by default. The in-memory engine gets a quarter of
-         * it for data, and raises the NOSPACE alarm when that is full.
+         * it for data and history. Near that limit the member compacts, unless a quota or a retention is set.
          */
         public Builder memoryBudget(long bytes) {
             flags.put(Flag.MEMORY_BUDGET, Long.toString(bytes));
@@ -214,28 +301,46 @@ public final class MetaStore implements AutoCloseable {
         }
 
         /**
-         * Starts the member in the background; see {@link MetaStore#whenReady}. Closing the result cancels the start.
+         * Starts the member in the background; see {@link MetaStore#whenReady}. Closing the result cancels the start. With
+         * {@link #join}, it first blocks until the cluster has added the member, or throws {@link StartupException}.
          *
          * @throws IllegalArgumentException if the settings are invalid
          */
         public MetaStore startAsync() {
             Map<Flag, String> all = new EnumMap<>(flags);
+            if (Collections.disjoint(all.keySet(), SPACE_FLAGS)) {
+                all.put(Flag.AUTO_COMPACTION_MODE, "quota");
+            }
             String clientUrls = all.getOrDefault(Flag.LISTEN_CLIENT_URLS, "");
             if (!clientUrls.isEmpty()) {
                 all.putIfAbsent(Flag.ADVERTISE_CLIENT_URLS, clientUrls);
             }
             if (!all.getOrDefault(Flag.DATA_DIR, "").isEmpty()) {
-                return new MetaStore(new LocalMember(all, Set.of()), null);
+                return new MetaStore(launch(all), null);
             }
             TempDirectory temporary = TempDirectory.create();
             all.put(Flag.DATA_DIR, temporary.path().toString());
             all.putIfAbsent(Flag.UNSAFE_NO_FSYNC, "true"); // no later start reads this directory
             try {
-                return new MetaStore(new LocalMember(all, Set.of()), temporary);
+                return new MetaStore(launch(all), temporary);
             } catch (RuntimeException invalid) {
                 temporary.close();
                 throw invalid;
             }
+        }
+
+        private LocalMember launch(Map<Flag, String> all) {
+            if (joinThrough != null) {
+                return Join.start(joinThrough, all, Set.of());
+            }
+            String advertised = all.get(Flag.INITIAL_ADVERTISE_PEER_URLS);
+            if (advertised == null) {
+                return new LocalMember(all, Set.of());
+            }
+            List<String> urls =
+                    Stream.of(advertised.split(",")).map(String::strip).sorted().toList();
+            return new LocalMember(
+                    all, Set.of(), member -> member.control().admin().updatePeerUrlsIfAlone(urls), () -> {});
         }
     }
 }

@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.testing.TestMember;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -44,5 +49,21 @@ public final class Checks {
         HttpResponse<String> response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return response.body();
+    }
+
+    /** Returns the number of watches that are open on a member. */
+    public static int watchers(TestMember member) {
+        String metric = "etcd_debugging_mvcc_watcher_total ";
+        try (InputStream body =
+                member.clientEndpoint().resolve("/metrics").toURL().openStream()) {
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> line.startsWith(metric))
+                    .mapToInt(line -> Integer.parseInt(line.substring(metric.length())))
+                    .findAny()
+                    .orElseThrow();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.metastore.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.embedded.testing.TestCluster;
 import java.io.File;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Modifier;
@@ -31,7 +32,7 @@ class ShadedJarIT {
     void publicApiHasNoRelocatedOrInternalTypes() throws Exception {
         List<String> signatures = new ArrayList<>();
         for (String entry : entries()) {
-            if (entry.matches("io/metastore/embedded/(client/|testing/)?[\\w$]+\\.class")) {
+            if (entry.matches("io/metastore/embedded/(client/|recipes/|testing/)?[\\w$]+\\.class")) {
                 Class<?> type = Class.forName(entry.replace(".class", "").replace('/', '.'));
                 if (Modifier.isPublic(type.getModifiers())) {
                     Stream.<Executable>concat(Stream.of(type.getMethods()), Stream.of(type.getConstructors()))
@@ -48,6 +49,38 @@ class ShadedJarIT {
     @Test
     void runsWithOnlySlf4jAndLeavesNothingBehind(@TempDir Path home, @TempDir Path logs) throws Exception {
         Path output = logs.resolve("output");
+        run(home, output, ShadedJarHost.class.getName());
+
+        assertThat(output)
+                .content()
+                .contains("keys: 200", "metrics: true", "org.rocksdb:rocksdbjni", "new properties: []")
+                .contains("console page: true", "console query: true")
+                .doesNotContain("Vulnerable protobuf", "SEVERE", "\tat ");
+        assertThat(home).isEmptyDirectory();
+    }
+
+    @Test
+    void remoteClientLoadsNoServerCode(@TempDir Path home) throws Exception {
+        Path output = home.resolve("output");
+        try (TestCluster cluster = TestCluster.builder().tls(true).start()) {
+            Path certificate = cluster.certificate();
+            run(
+                    home,
+                    output,
+                    "-Xlog:class+load:file=classes",
+                    RemoteHost.class.getName(),
+                    cluster.clientEndpoints().get(0).toString(),
+                    certificate.toString(),
+                    certificate.resolveSibling("key.pem").toString());
+            assertThat(cluster.client().get("members").orElseThrow().value()).isEqualTo("1");
+        }
+        assertThat(Files.readAllLines(home.resolve("classes")))
+                .anyMatch(line -> line.contains("FailoverRouter"))
+                .filteredOn(line -> line.matches(".*(shaded\\.(server|raft|storage|com\\.alipay)|org\\.rocksdb)\\..*"))
+                .isEmpty();
+    }
+
+    private static void run(Path home, Path output, String... arguments) throws Exception {
         String classPath = String.join(
                 File.pathSeparator, location(MetaStore.class), location(Logger.class), location(ShadedJarHost.class));
         ProcessBuilder command = new ProcessBuilder(
@@ -55,8 +88,8 @@ class ShadedJarIT {
                 "-XX:TieredStopAtLevel=1",
                 "-Djava.io.tmpdir=" + home,
                 "-cp",
-                classPath,
-                ShadedJarHost.class.getName());
+                classPath);
+        command.command().addAll(List.of(arguments));
         Process host = command.directory(home.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
@@ -66,13 +99,6 @@ class ShadedJarIT {
         } finally {
             host.destroyForcibly();
         }
-
-        assertThat(output)
-                .content()
-                .contains("keys: 200", "metrics: true", "org.rocksdb:rocksdbjni", "new properties: []")
-                .contains("console page: true", "console query: true")
-                .doesNotContain("Vulnerable protobuf", "SEVERE", "\tat ");
-        assertThat(home).isEmptyDirectory();
     }
 
     private static List<String> entries() throws Exception {

@@ -13,6 +13,11 @@ public interface Lease extends AutoCloseable {
     /** Renews the lease in the background until it is closed or lost. Returns this lease. */
     Lease keepAlive();
 
+    /** Returns false once the lease is {@linkplain #whenLost lost}. Sends no request. */
+    default boolean isAlive() {
+        return !whenLost().isDone();
+    }
+
     /**
      * Completes when the lease can no longer be relied on: no renewal succeeded within its time to live, a renewal found it
      * revoked, or the lease or its member was closed.

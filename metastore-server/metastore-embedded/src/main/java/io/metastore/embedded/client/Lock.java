@@ -18,6 +18,11 @@ public interface Lock extends AutoCloseable {
     /** Returns the ID of the lease that the client keeps alive for this lock. */
     long leaseId();
 
+    /** Returns false once the lock is released or may have passed to another holder. Sends no request. */
+    default boolean isHeld() {
+        return !whenLost().isDone();
+    }
+
     /** Completes when the lock is released or may have passed to another holder. */
     CompletableFuture<Void> whenLost();
 

@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * A blocking client that calls an embedded member without a socket. Its requests pass the same authentication, limits and
- * audit log as network requests. Thread-safe; it lives as long as its member and needs no closing.
+ * A blocking client of an embedded member or, as a {@link RemoteClient}, of a cluster on the network. Thread-safe. An in-process
+ * client uses no socket, but passes the same authentication, limits and audit log. It lives as long as its member.
  *
  * <p>Reads are linearizable. Keys and text values are stored as UTF-8. A failed request throws {@link RejectedException} or
  * {@link OutcomeUnknownException}; the client never repeats a write that may have been applied.
@@ -16,6 +16,11 @@ import java.util.function.Consumer;
 public interface MetaStoreClient {
     /** Returns a non-blocking client with the same settings. */
     AsyncMetaStoreClient async();
+
+    /** Returns the administrative calls, with this client's credentials and timeout. */
+    default Admin admin() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement admin()");
+    }
 
     /** Returns a client that logs in as this user, and again whenever its token expires. Reuse it: a login is slow. */
     MetaStoreClient withCredentials(String user, String password);

@@ -13,7 +13,7 @@ public abstract sealed class MetaStoreException extends RuntimeException
         UNAUTHENTICATED,
         /** The user lacks a permission. */
         PERMISSION_DENIED,
-        /** The revision has been compacted. */
+        /** The revision has been compacted, or was lost in a restore. */
         COMPACTED,
         /** The lease has expired or was revoked. */
         LEASE_NOT_FOUND,
@@ -23,7 +23,7 @@ public abstract sealed class MetaStoreException extends RuntimeException
         CORRUPT,
         /** The member is not ready, has no leader, is overloaded or did not respond in time. A later request can succeed. */
         UNAVAILABLE,
-        /** The member or test cluster is closed. */
+        /** The member, test cluster or remote client is closed. */
         CLOSED,
         /** The calling thread was interrupted. Its interrupt flag is set. */
         INTERRUPTED,

@@ -1,4 +1,4 @@
-/** The in-process client of an embedded member. Start with {@link io.metastore.embedded.client.MetaStoreClient}. */
+/** The typed client, in process or remote. Start with {@link io.metastore.embedded.client.MetaStoreClient}. */
 @NullMarked
 package io.metastore.embedded.client;
 

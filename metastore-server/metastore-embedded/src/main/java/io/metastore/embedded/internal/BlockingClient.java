@@ -3,6 +3,7 @@ package io.metastore.embedded.internal;
 import static io.metastore.embedded.internal.Futures.await;
 import static io.metastore.embedded.internal.Futures.awaitInterruptibly;
 
+import io.metastore.embedded.client.Admin;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
@@ -15,13 +16,14 @@ import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
 import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.client.WatchEvent;
+import io.metastore.internal.remote.Login;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 
 /** Waits for each call on the caller's thread. It bypasses {@link AsyncClient} to save a thread switch. */
-final class BlockingClient implements MetaStoreClient {
+sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
     private final Rpc rpc;
     private final KvCalls kv;
     private final Duration lockTtl;
@@ -45,15 +47,18 @@ final class BlockingClient implements MetaStoreClient {
     }
 
     @Override
+    public Admin admin() {
+        return new AdminCalls(rpc);
+    }
+
+    @Override
     public MetaStoreClient withCredentials(String user, String password) {
-        return new BlockingClient(
-                new Rpc(rpc.runtime(), rpc.channel(), new Login(user, password), rpc.timeout()), lockTtl);
+        return new BlockingClient(new Rpc(rpc.runtime(), rpc.invoker().withLogin(new Login(user, password))), lockTtl);
     }
 
     @Override
     public MetaStoreClient withTimeout(Duration timeout) {
-        return new BlockingClient(
-                new Rpc(rpc.runtime(), rpc.channel(), rpc.login(), requirePositive(timeout, "timeout")), lockTtl);
+        return new BlockingClient(rpc.withTimeout(requirePositive(timeout, "timeout")), lockTtl);
     }
 
     @Override

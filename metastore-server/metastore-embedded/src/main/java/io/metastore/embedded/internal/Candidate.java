@@ -209,6 +209,11 @@ final class Candidate implements Leadership, Futures.Releasable {
     }
 
     @Override
+    public boolean isHeld() {
+        return lease.isAlive();
+    }
+
+    @Override
     public CompletableFuture<Void> whenLost() {
         return lease.whenLost();
     }

@@ -1,11 +1,18 @@
 package io.metastore.embedded.internal;
 
-import io.grpc.Channel;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.RemoteClient;
+import io.metastore.internal.remote.CallTimer;
+import io.metastore.internal.remote.ClientTls;
+import io.metastore.internal.remote.Endpoint;
+import io.metastore.internal.remote.FailoverRouter;
+import io.metastore.internal.remote.Invoker;
+import io.metastore.internal.remote.Login;
+import io.metastore.internal.remote.Router;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,21 +23,17 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The threads and the open watches and leases of all clients of one member or test cluster. Threads start on demand. */
+/** The threads and the open watches and leases of all clients of one member, test cluster or connection. Threads start on demand. */
 public final class ClientRuntime implements AutoCloseable {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
-    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+    public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration DEFAULT_LOCK_TTL = Duration.ofSeconds(10);
 
     /** Runs renewals, retries and timeouts, and never application code. */
-    private final ScheduledThreadPoolExecutor timer =
-            new ScheduledThreadPoolExecutor(1, daemons("timer"), new ThreadPoolExecutor.DiscardPolicy());
+    private final CallTimer timer = new CallTimer(daemons("timer"));
     /** Has at most one task for each watch, lease or lock, so that a blocked listener delays no other. */
     private final ExecutorService listeners = Executors.newCachedThreadPool(daemons("listener"));
     /** A fork-join pool adds a thread while a callback waits for another request. */
@@ -40,25 +43,27 @@ public final class ClientRuntime implements AutoCloseable {
     private final Set<CompletableFuture<?>> lifetimes = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    public ClientRuntime() {
-        timer.setRemoveOnCancelPolicy(true);
+    /** Creates an in-process client. */
+    public MetaStoreClient newClient(Router router) {
+        return new BlockingClient(new Rpc(this, new Invoker(router, timer, null, DEFAULT_TIMEOUT)), DEFAULT_LOCK_TTL);
     }
 
-    /** Creates a client that asks {@code route} for the channel of each call; empty means that no member is ready. */
-    public MetaStoreClient newClient(Supplier<Optional<Channel>> route) {
-        Supplier<Channel> channel = () -> {
-            if (closed) {
-                throw closedError();
-            }
-            return route.get()
-                    .orElseThrow(
-                            () -> new RejectedException(Reason.UNAVAILABLE, "the member is stopped or not ready yet"));
-        };
-        return new BlockingClient(new Rpc(this, channel, null, DEFAULT_TIMEOUT), DEFAULT_LOCK_TTL);
+    /** Creates a remote client with a runtime of its own. */
+    public static RemoteClient connect(
+            List<Endpoint> endpoints, ClientTls tls, @Nullable Login login, Duration timeout) {
+        BlockingClient.requirePositive(timeout, "timeout");
+        ClientRuntime runtime = new ClientRuntime();
+        FailoverRouter router = FailoverRouter.start(endpoints, tls, runtime.timer.executor());
+        return new ConnectedClient(
+                new Rpc(runtime, new Invoker(router, runtime.timer, login, timeout)), DEFAULT_LOCK_TTL, router);
+    }
+
+    boolean isClosed() {
+        return closed;
     }
 
     Future<?> schedule(Duration delay, Runnable task) {
-        return timer.schedule(task, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
+        return timer.schedule(delay, task);
     }
 
     void retryLater(Runnable task) {
@@ -98,18 +103,18 @@ public final class ClientRuntime implements AutoCloseable {
         lifetimes.forEach(lifetime -> lifetime.completeExceptionally(closedError()));
     }
 
-    /** Call after the members have stopped. */
+    /** Call after the members have stopped or the connection is closed. */
     @Override
     public void close() {
         closed = true;
         abortAll();
-        timer.shutdownNow();
+        timer.close();
         listeners.shutdown();
         callbacks.shutdown();
     }
 
-    private static RejectedException closedError() {
-        return new RejectedException(Reason.CLOSED, "the member is closed");
+    static RejectedException closedError() {
+        return new RejectedException(Reason.CLOSED, "the client or its member is closed");
     }
 
     private static ThreadFactory daemons(String role) {

@@ -1,67 +1,75 @@
 package io.metastore.embedded.internal;
 
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.RejectedException;
-import java.util.Objects;
+import io.metastore.internal.remote.CallException;
+import io.metastore.internal.remote.Idempotence;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Classifies failures. Only errors that prove that a request was not applied count as rejections. */
 final class Errors {
+    /** The texts of grpc-go and grpc-java. They concern the request, because this client accepts responses of any size. */
+    private static final Pattern TOO_LARGE =
+            Pattern.compile("grpc: received message larger than max|gRPC message exceeds maximum size");
+
     private Errors() {}
 
-    static MetaStoreException of(Status status, MethodDescriptor<?, ?> method) {
-        String message = Objects.requireNonNullElse(
-                status.getDescription(), status.getCode().name());
-        // The member also sends this error when it has applied a transaction and has no memory for the response.
-        boolean mayBeApplied =
-                method.equals(KVGrpc.getTxnMethod()) && message.equals(EtcdError.TOO_MANY_REQUESTS.text());
-        Reason reason = mayBeApplied ? null : reason(status.getCode(), message);
-        if (reason != null) {
-            return new RejectedException(reason, message);
-        }
-        return new OutcomeUnknownException(
-                mayBeApplied ? Reason.UNAVAILABLE : uncertainReason(status.getCode(), message),
-                message,
-                status.getCause());
+    /** Converts the failure of a stream, or of any other call that changes nothing. */
+    static MetaStoreException ofRead(CallException failure) {
+        return of(failure, RangeRequest.getDefaultInstance());
     }
 
-    private static Reason uncertainReason(Status.Code code, String message) {
-        return switch (code) {
-            case UNAVAILABLE, CANCELLED, DEADLINE_EXCEEDED -> Reason.UNAVAILABLE;
-            default -> message.equals(EtcdError.NO_SPACE.text()) ? Reason.NO_SPACE : Reason.OTHER;
-        };
+    static MetaStoreException of(CallException failure, Object request) {
+        String message = String.valueOf(failure.getMessage());
+        // The member also sends this error when it has applied a transaction and has no memory for the response.
+        boolean overloaded = request instanceof TxnRequest
+                && failure.error() == EtcdError.TOO_MANY_REQUESTS
+                && !failure.isUnprocessed();
+        Reason rejection = overloaded ? null : rejection(failure);
+        if (rejection != null) {
+            return new RejectedException(rejection, message);
+        }
+        if (failure.error() == EtcdError.NO_SPACE) {
+            return new OutcomeUnknownException(Reason.NO_SPACE, message, null);
+        }
+        return new OutcomeUnknownException(
+                overloaded || failure.isTransient() ? Reason.UNAVAILABLE : Reason.OTHER,
+                Idempotence.holdsFor(request)
+                        ? message
+                        : message + "; the write may have been applied and was not repeated",
+                failure.getCause());
     }
 
     /** Converts the reason that the member gives for cancelling a watch. */
-    static RejectedException ofWatch(WatchResponse cancelled) {
-        if (cancelled.getCompactRevision() > 0) {
-            return new RejectedException(
-                    Reason.COMPACTED,
-                    EtcdError.COMPACTED.text() + "; the oldest revision is " + cancelled.getCompactRevision());
-        }
+    static CallException ofCancellation(WatchResponse cancelled) {
         String message = cancelled.getCancelReason().replaceFirst("^rpc error: .* desc = ", "");
-        return new RejectedException(
-                Objects.requireNonNullElse(reason(Status.Code.UNKNOWN, message), Reason.INVALID_REQUEST), message);
+        return new CallException(Status.INVALID_ARGUMENT.withDescription(message), CallException.Stage.SENT);
     }
 
-    private static @Nullable Reason reason(Status.Code code, String message) {
-        for (EtcdError error : EtcdError.values()) {
-            if (error.text().equals(message)) {
-                return reason(error);
-            }
+    private static @Nullable Reason rejection(CallException failure) {
+        if (failure.stage() == CallException.Stage.CLOSED) {
+            return Reason.CLOSED;
         }
-        return code == Status.Code.INVALID_ARGUMENT || message.startsWith("grpc: received message larger than max")
-                ? Reason.INVALID_REQUEST
-                : null;
+        EtcdError error = failure.error();
+        Reason known = error == null ? null : reason(error);
+        if (known != null) {
+            return known;
+        }
+        if (failure.status().getCode() == Status.Code.INVALID_ARGUMENT
+                || TOO_LARGE.matcher(String.valueOf(failure.getMessage())).lookingAt()) {
+            return Reason.INVALID_REQUEST;
+        }
+        return failure.isUnprocessed() ? Reason.UNAVAILABLE : null;
     }
 
     private static @Nullable Reason reason(EtcdError error) {
@@ -73,7 +81,9 @@ final class Errors {
             case LEASE_NOT_FOUND -> Reason.LEASE_NOT_FOUND;
 
             case CORRUPT -> Reason.CORRUPT;
-            case NO_LEADER, TOO_MANY_REQUESTS, NOT_SUPPORTED_FOR_LEARNER -> Reason.UNAVAILABLE;
+            case TOO_MANY_REQUESTS, UNHEALTHY, LEARNER_NOT_READY, TOO_MANY_LEARNERS -> Reason.UNAVAILABLE;
+            case MEMBER_EXIST, PEER_URL_EXIST, MEMBER_NOT_FOUND, MEMBER_NOT_LEARNER, MEMBER_NOT_ENOUGH_STARTED ->
+                Reason.INVALID_REQUEST;
             default ->
                 switch (error.code()) {
                     case INVALID_ARGUMENT, OUT_OF_RANGE -> Reason.INVALID_REQUEST;
@@ -100,11 +110,5 @@ final class Errors {
     /** Whether repeating an idempotent request can succeed. */
     static boolean isTransient(Throwable failure) {
         return is(failure, Reason.UNAVAILABLE);
-    }
-
-    static boolean needsLogin(Throwable failure) {
-        return is(failure, EtcdError.INVALID_AUTH_TOKEN)
-                || is(failure, EtcdError.AUTH_OLD_REVISION)
-                || is(failure, EtcdError.USER_EMPTY);
     }
 }

@@ -4,6 +4,7 @@ import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.RejectedException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -17,9 +18,7 @@ final class Futures {
         try {
             return awaitInterruptibly(request);
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new OutcomeUnknownException(
-                    Reason.INTERRUPTED, "interrupted while waiting for the response", interrupted);
+            throw interrupted(interrupted);
         }
     }
 
@@ -54,6 +53,25 @@ final class Futures {
         }));
         result.whenComplete((value, failure) -> request.cancel(false));
         return result;
+    }
+
+    /** Like {@link #deliver} for a state that the application may poll: once it is reached, the result is complete. */
+    static <T> CompletableFuture<T> observe(CompletableFuture<T> state, Executor executor) {
+        return deliver(state, state.isDone() ? Runnable::run : executor);
+    }
+
+    /** Restores the interrupt flag and returns the exception to throw. */
+    static OutcomeUnknownException interrupted(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        return new OutcomeUnknownException(Reason.INTERRUPTED, "interrupted while waiting for the response", cause);
+    }
+
+    static void sleep(Duration pause) {
+        try {
+            Thread.sleep(pause.toMillis());
+        } catch (InterruptedException cause) {
+            throw interrupted(cause);
+        }
     }
 
     /** Cancels a request, or releases its result if it has one already. */

@@ -1,5 +1,6 @@
 package io.metastore.embedded.internal;
 
+import com.google.common.collect.Comparators;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -35,9 +36,11 @@ final class GrantedLease implements Lease, Futures.Releasable {
     private final AtomicLong renewedNanos;
 
     private GrantedLease(Rpc rpc, LeaseGrantResponse granted, long sentNanos) {
-        this.rpc = rpc;
+
         this.id = granted.getID();
         this.ttl = Duration.ofSeconds(granted.getTTL());
+        // A renewal or revocation that takes longer than the time to live is pointless.
+        this.rpc = rpc.withTimeout(Comparators.min(rpc.timeout(), ttl));
         this.renewedNanos = new AtomicLong(sentNanos);
         this.lifetime = rpc.runtime().newLifetime();
     }
@@ -150,8 +153,15 @@ final class GrantedLease implements Lease, Futures.Releasable {
     }
 
     @Override
+    public boolean isAlive() {
+        checkDeadline(); // after a pause of the JVM, the caller can run before the timer
+        return !lifetime.isDone();
+    }
+
+    @Override
     public CompletableFuture<Void> whenLost() {
-        return Futures.deliver(lifetime.exceptionally(closed -> null), rpc.runtime()::runListener);
+        checkDeadline();
+        return Futures.observe(lifetime.exceptionally(closed -> null), rpc.runtime()::runListener);
     }
 
     @Override

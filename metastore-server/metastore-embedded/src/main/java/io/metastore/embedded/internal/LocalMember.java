@@ -1,6 +1,7 @@
 package io.metastore.embedded.internal;
 
 import io.grpc.Channel;
+import io.metastore.embedded.client.Admin;
 import io.metastore.server.MemberControl;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -9,10 +10,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** One run of a member, from its start until it stops, with its in-process channel. */
 public final class LocalMember implements AutoCloseable {
     private static final long DEFAULT_MEMORY_BUDGET = 256L << 20;
+    private static final long LEAVE_SECONDS = 30;
 
     private final MetaStoreServer server;
     private final MemberControl control;
@@ -26,15 +30,43 @@ public final class LocalMember implements AutoCloseable {
      * @throws IllegalArgumentException if a flag is invalid
      */
     public LocalMember(Map<Flag, String> flags, Set<URI> blockedPeers) {
+        this(flags, blockedPeers, member -> {}, () -> {});
+    }
+
+    /** Runs one of the two actions after the start, before {@link #whenReady} completes. They may block. */
+    public LocalMember(
+            Map<Flag, String> flags, Set<URI> blockedPeers, Consumer<LocalMember> onStarted, Runnable onFailure) {
         ClassPreloader.startOnce();
-        MetaStoreServer.Builder builder =
-                MetaStoreServer.builder().option(Flag.MEMORY_BUDGET, Long.toString(DEFAULT_MEMORY_BUDGET));
-        flags.forEach(builder::option);
-        server = builder.build();
+        server = configure(flags);
         control = new MemberControl(server);
         control.blockPeers(blockedPeers);
         terminated = server.whenTerminated();
-        ready = server.startAsync().thenApply(started -> control.directChannel());
+        ready = server.startAsync()
+                .thenApply(started -> {
+                    onStarted.accept(this);
+                    return control.directChannel();
+                })
+                .whenComplete((channel, failure) -> {
+                    if (failure != null) {
+                        server.close();
+                        onFailure.run();
+                    }
+                });
+    }
+
+    static MetaStoreServer configure(Map<Flag, String> flags) {
+        MetaStoreServer.Builder builder =
+                MetaStoreServer.builder().option(Flag.MEMORY_BUDGET, Long.toString(DEFAULT_MEMORY_BUDGET));
+        flags.forEach(builder::option);
+        return builder.build();
+    }
+
+    /** Removes the member from its cluster and stops it. */
+    public void leave(Admin admin) {
+        admin.remove(control.memberId());
+        // It stops itself once the remaining members no longer need its vote.
+        Futures.await(terminated.copy().completeOnTimeout(null, LEAVE_SECONDS, TimeUnit.SECONDS));
+        close();
     }
 
     public MetaStoreServer server() {

@@ -4,10 +4,14 @@ import static java.util.Objects.requireNonNull;
 
 import io.grpc.Channel;
 import io.metastore.embedded.StartupException;
+import io.metastore.embedded.client.Admin;
+import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.internal.ClientRuntime;
 import io.metastore.embedded.internal.Flags;
+import io.metastore.embedded.internal.Join;
 import io.metastore.embedded.internal.LocalMember;
+import io.metastore.embedded.internal.LocalRouter;
 import io.metastore.embedded.internal.TempDirectory;
 import io.metastore.server.MemberControl;
 import io.metastore.server.bootstrap.StoreAdmin;
@@ -22,7 +26,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,7 +33,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -67,13 +69,14 @@ public final class TestCluster implements AutoCloseable {
     private final boolean auth;
     private final MetaStoreClient client;
     private int lastPartition;
+    private int nextMember;
     private boolean closed;
 
     private TestCluster(Builder builder) {
         flags = new EnumMap<>(builder.flags);
         tls = builder.tls;
         auth = builder.auth;
-        client = newClient(this::route);
+        client = newClient(new LocalRouter(this::readyChannels));
     }
 
     /** Starts a cluster of in-memory members and waits until all are ready. */
@@ -152,6 +155,57 @@ public final class TestCluster implements AutoCloseable {
         return majority().stream().filter(member -> !member.equals(leader)).toList();
     }
 
+    /**
+     * Adds a member on the leader's side of any partition, and waits until it votes.
+     *
+     * @throws StartupException if the cluster refuses the member, or it cannot start
+     */
+    public synchronized TestMember addMember() {
+        TestMember leader = leader();
+        TestMember added = newMember();
+        added.moveTo(leader.partition());
+        LocalMember run = Join.start(leader.client(), flagsOf(added), unreachableFrom(added));
+        try {
+            awaitStart(run.whenReady());
+        } catch (RuntimeException failure) {
+            run.close();
+            throw failure;
+        }
+        added.attach(run);
+        members.add(added);
+        applyPartitions();
+        catchUp();
+        return added;
+    }
+
+    /**
+     * Removes a member permanently and stops it. Waits until the remaining majority has a leader.
+     *
+     * @throws io.metastore.embedded.client.MetaStoreException if the cluster refuses, because it would lose its quorum
+     */
+    public synchronized void removeMember(TestMember member) {
+        requireMember(member);
+        TestMember remaining = majority().stream()
+                .filter(other -> !other.equals(member))
+                .findFirst()
+                .orElseGet(this::leader);
+        Admin admin = remaining.client().admin();
+        for (ClusterMember listed : admin.members()) {
+            if (listed.peerUrls().contains(member.peerEndpoint())) {
+                admin.remove(listed.id());
+            }
+        }
+        member.stop();
+        members.remove(member);
+        awaitMajority();
+    }
+
+    private void requireMember(TestMember member) {
+        if (!members.contains(member)) {
+            throw new IllegalArgumentException(member + " is not a member of this cluster");
+        }
+    }
+
     /** Cuts the peer connections between these members and all others, until {@link #heal}. Clients still reach every member. */
     public synchronized void partition(TestMember... side) {
         if (side.length == 0 || !members.containsAll(List.of(side))) {
@@ -218,9 +272,7 @@ public final class TestCluster implements AutoCloseable {
 
     private synchronized void bootstrap(int size) throws IOException {
         for (int i = 0; i < size; i++) {
-            String name = "m" + i;
-            members.add(new TestMember(
-                    this, name, directory.path().resolve(name), reserve(tls ? "https" : "http"), reserve("http")));
+            members.add(newMember());
         }
         if (tls && !flags.containsKey(Flag.CERT_FILE)) {
             CertificateFiles files =
@@ -239,6 +291,12 @@ public final class TestCluster implements AutoCloseable {
         catchUp();
     }
 
+    private TestMember newMember() {
+        String name = "m" + nextMember++;
+        return new TestMember(
+                this, name, directory.path().resolve(name), reserve(tls ? "https" : "http"), reserve("http"));
+    }
+
     private URI reserve(String scheme) {
         ReservedPort port = new ReservedPort();
         ports.add(port);
@@ -249,6 +307,11 @@ public final class TestCluster implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the cluster is closed");
         }
+        requireMember(member);
+        return new LocalMember(flagsOf(member), unreachableFrom(member));
+    }
+
+    private Map<Flag, String> flagsOf(TestMember member) {
         Map<Flag, String> all = new EnumMap<>(flags);
         all.put(Flag.NAME, member.name());
         all.put(Flag.DATA_DIR, member.dataDir().toString());
@@ -256,16 +319,16 @@ public final class TestCluster implements AutoCloseable {
         all.put(Flag.ADVERTISE_CLIENT_URLS, member.clientEndpoint().toString());
         all.put(Flag.LISTEN_PEER_URLS, member.peerEndpoint().toString());
         all.put(Flag.INITIAL_ADVERTISE_PEER_URLS, member.peerEndpoint().toString());
-        return new LocalMember(all, unreachableFrom(member));
+        return all;
     }
 
-    MetaStoreClient newClient(Supplier<Optional<Channel>> route) {
-        MetaStoreClient anonymous = runtime.newClient(route);
+    MetaStoreClient newClient(LocalRouter router) {
+        MetaStoreClient anonymous = runtime.newClient(router);
         return auth ? anonymous.withCredentials(ROOT_USER, ROOT_PASSWORD) : anonymous;
     }
 
-    private Optional<Channel> route() {
-        return majority().stream().flatMap(member -> member.channel().stream()).findFirst();
+    private List<Channel> readyChannels() {
+        return majority().stream().flatMap(member -> member.channel().stream()).toList();
     }
 
     /** Returns the running members that can reach a quorum. */
@@ -295,8 +358,13 @@ public final class TestCluster implements AutoCloseable {
                 all.completeExceptionally(failure);
             }
         }));
+        awaitStart(all);
+        leader();
+    }
+
+    private static void awaitStart(CompletableFuture<Void> start) {
         try {
-            all.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            start.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException failed) {
             Throwable cause = requireNonNull(failed.getCause());
             throw new StartupException(String.valueOf(cause.getMessage()), cause);
@@ -305,7 +373,6 @@ public final class TestCluster implements AutoCloseable {
         } catch (InterruptedException interrupted) {
             throw interruptedError(interrupted);
         }
-        leader();
     }
 
     private void applyPartitions() {

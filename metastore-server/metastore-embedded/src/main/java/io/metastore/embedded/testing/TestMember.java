@@ -3,6 +3,7 @@ package io.metastore.embedded.testing;
 import io.grpc.Channel;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.internal.LocalMember;
+import io.metastore.embedded.internal.LocalRouter;
 import io.metastore.server.MemberControl;
 import java.net.URI;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ public final class TestMember {
 
     /** Returns an in-process client that uses only this member. With authentication it logs in as root. */
     public MetaStoreClient client() {
-        return cluster.newClient(this::channel);
+        return cluster.newClient(LocalRouter.of(this::channel));
     }
 
     /** Returns whether the member has been started and has not stopped since. It may still be waiting for a quorum. */
@@ -85,6 +86,10 @@ public final class TestMember {
             launch();
             cluster.awaitMajority();
         }
+    }
+
+    void attach(LocalMember joining) {
+        run = joining;
     }
 
     void launch() {

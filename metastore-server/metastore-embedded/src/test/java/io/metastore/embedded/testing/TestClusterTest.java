@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.StartupException;
+import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Lease;
 import io.metastore.embedded.client.Lock;
@@ -117,5 +118,38 @@ class TestClusterTest {
         assertThatThrownBy(() -> TestCluster.builder().flags("--name=x")).hasMessageContaining("sets --name itself");
         assertThatThrownBy(TestCluster.builder().members(3).flags("--auth-token=unknown")::start)
                 .isInstanceOf(StartupException.class);
+    }
+
+    @Test
+    @MetaStoreTest
+    void wipeRemovesUsersAndDisablesAuthentication(TestCluster cluster, URI endpoint) throws Exception {
+        post(endpoint, "auth/user/add", "{'name':'root','password':'secret'}");
+        post(endpoint, "auth/user/grant", "{'user':'root','role':'root'}");
+        post(endpoint, "auth/enable", "{}");
+
+        cluster.wipe();
+
+        assertThat(post(endpoint, "auth/user/list", "{}")).doesNotContain("root");
+    }
+
+    @Test
+    @MetaStoreTest(auth = true, tls = true, onDisk = true, flags = "--strict-reconfig-check=false")
+    void growsAndShrinks(TestCluster cluster) {
+        TestMember first = cluster.leader();
+        cluster.client().put("k", "v");
+
+        TestMember second = cluster.addMember();
+        TestMember third = cluster.addMember();
+        third.kill();
+        cluster.removeMember(third);
+        cluster.removeMember(first);
+        second.restart();
+
+        assertThat(cluster.members()).containsExactly(second);
+        assertThat(cluster.client().admin().members())
+                .extracting(ClusterMember::name)
+                .containsExactly(second.name());
+        assertThat(cluster.client().compareAndSwap("k", "v", "w")).isTrue();
+        assertThatThrownBy(first::restart).hasMessageContaining("not a member");
     }
 }

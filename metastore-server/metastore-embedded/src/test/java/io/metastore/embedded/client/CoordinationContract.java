@@ -7,21 +7,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.testing.MetaStoreTest;
-import io.metastore.embedded.testing.TestCluster;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-@MetaStoreTest
-class CoordinationTest {
+abstract class CoordinationContract {
+    private final Backend backend;
     private final MetaStoreClient client;
 
-    CoordinationTest(MetaStoreClient client) {
-        this.client = client.withLockTtl(Duration.ofHours(1));
+    CoordinationContract(Backend backend) {
+        this.backend = backend;
+        this.client = backend.client().withLockTtl(Duration.ofHours(1));
     }
 
     @Test
@@ -34,6 +32,7 @@ class CoordinationTest {
         expiring.whenLost().get();
         await(() -> client.get("expiring").isEmpty());
 
+        assertThat(List.of(kept.isAlive(), expiring.isAlive())).containsExactly(true, false);
         assertThat(kept.ttl()).hasSeconds(3);
         assertThat(client.get("kept")).isPresent();
         kept.close();
@@ -79,19 +78,21 @@ class CoordinationTest {
     }
 
     @Test
-    void expiredLeaderIsFencedAndSucceeded(TestCluster cluster) throws Exception {
+    void expiredLeaderIsFencedAndSucceeded() throws Exception {
         assertThat(client.leader("lock")).isEmpty();
         Leadership first = client.campaign("lock", "a");
         CompletableFuture<Leadership> second = client.async().campaign("lock", "b");
         awaitQueue(2);
-        cluster.leader().restart();
+        backend.restart();
         assertThat(first.proclaim("a2")).isTrue();
         assertThat(client.leader("lock")).contains("a2");
         assertThat(second).isNotDone();
 
-        cluster.expireLease(first.leaseId());
+        assertThat(first.isHeld()).isTrue();
+        post(backend.endpoint(), "lease/revoke", "{'ID':'" + first.leaseId() + "'}");
 
         first.whenLost().get();
+        assertThat(IntStream.range(0, 100)).allMatch(poll -> first.whenLost().isDone() && !first.isHeld());
         assertThat(first.proclaim("a3")).isFalse();
         assertThat(client.commit(Txn.when(first.guard())).succeeded()).isFalse();
         assertThat(client.commit(Txn.when(second.get().guard())).succeeded()).isTrue();
@@ -99,13 +100,14 @@ class CoordinationTest {
     }
 
     @Test
-    void sharesItsQueueWithTheLockService(URI endpoint) throws Exception {
+    void sharesItsQueueWithTheLockService() throws Exception {
         Lease lease = client.grantLease(Duration.ofHours(1));
-        post(endpoint, "lock/lock", "{'name':'bG9jaw==','lease':'" + lease.id() + "'}");
+        post(backend.endpoint(), "lock/lock", "{'name':'bG9jaw==','lease':'" + lease.id() + "'}");
         assertThat(client.tryLock("lock", Duration.ZERO)).isEmpty();
         lease.close();
         client.campaign("lock", "me");
-        assertThat(post(endpoint, "election/leader", "{'name':'bG9jaw=='}")).contains("bWU=");
+        assertThat(post(backend.endpoint(), "election/leader", "{'name':'bG9jaw=='}"))
+                .contains("bWU=");
     }
 
     private void awaitQueue(int length) throws InterruptedException {

@@ -6,9 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.testing.MetaStoreTest;
-import io.metastore.embedded.testing.TestCluster;
-import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -17,12 +14,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-@MetaStoreTest
-class KeyValueTest {
+abstract class KeyValueContract {
+    private final Backend backend;
     private final MetaStoreClient client;
 
-    KeyValueTest(MetaStoreClient client) {
-        this.client = client;
+    KeyValueContract(Backend backend) {
+        this.backend = backend;
+        this.client = backend.client();
     }
 
     @Test
@@ -57,9 +55,9 @@ class KeyValueTest {
     }
 
     @Test
-    void scanPagesPastKeysThatAreNotUtf8(URI endpoint) throws Exception {
-        post(endpoint, "kv/put", "{'key':'gA=='}");
-        post(endpoint, "kv/put", "{'key':'gQ=='}");
+    void scanPagesPastKeysThatAreNotUtf8() throws Exception {
+        post(backend.endpoint(), "kv/put", "{'key':'gA=='}");
+        post(backend.endpoint(), "kv/put", "{'key':'gQ=='}");
         assertThat(client.scan("", 1))
                 .extracting(entry -> entry.keyBytes()[0] & 0xff)
                 .containsExactly(0x80, 0x81);
@@ -131,14 +129,14 @@ class KeyValueTest {
     }
 
     @Test
-    void enforcesPermissionsAndLogsInAgainAfterRestart(TestCluster cluster, URI endpoint) throws Exception {
+    void enforcesPermissionsAndLogsInAgainAfterRestart() throws Exception {
         MetaStoreClient root = client.withCredentials("root", "secret");
         BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
         root.watch("k", events::add);
-        post(endpoint, "auth/user/add", "{'name':'root','password':'secret'}");
-        post(endpoint, "auth/user/add", "{'name':'guest','password':'guest'}");
-        post(endpoint, "auth/user/grant", "{'user':'root','role':'root'}");
-        post(endpoint, "auth/enable", "{}");
+        post(backend.endpoint(), "auth/user/add", "{'name':'root','password':'secret'}");
+        post(backend.endpoint(), "auth/user/add", "{'name':'guest','password':'guest'}");
+        post(backend.endpoint(), "auth/user/grant", "{'user':'root','role':'root'}");
+        post(backend.endpoint(), "auth/enable", "{}");
         MetaStoreClient guest = client.withCredentials("guest", "guest");
 
         assertRejected(Reason.UNAUTHENTICATED, () -> client.get("k"));
@@ -149,11 +147,7 @@ class KeyValueTest {
         assertRejected(Reason.PERMISSION_DENIED, () -> guest.watch("k", events::add));
         assertRejected(Reason.PERMISSION_DENIED, () -> guest.lock("k"));
         assertThat(root.put("k", "1")).isEqualTo(events.take().revision());
-        cluster.leader().restart();
+        backend.restart();
         assertThat(root.put("k", "2")).isEqualTo(events.take().revision());
-
-        cluster.wipe();
-        assertThat(client.get("k")).isEmpty();
-        assertThat(post(endpoint, "auth/user/list", "{}")).doesNotContain("guest");
     }
 }

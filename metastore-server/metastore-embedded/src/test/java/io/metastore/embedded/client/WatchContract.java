@@ -1,27 +1,33 @@
 package io.metastore.embedded.client;
 
 import static io.metastore.embedded.Checks.assertRejected;
+import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.testing.MetaStoreTest;
-import io.metastore.embedded.testing.TestCluster;
-import io.metastore.embedded.testing.TestMember;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-@MetaStoreTest
-class WatchTest {
+abstract class WatchContract {
     private final BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
+    private final Backend backend;
+    private final MetaStoreClient client;
+
+    WatchContract(Backend backend) {
+        this.backend = backend;
+        this.client = backend.client();
+    }
 
     @Test
-    void deliversPutsAndDeletesUntilClosed(MetaStoreClient client) throws Exception {
+    void deliversPutsAndDeletesUntilClosed() throws Exception {
         client.put("a/0", "before");
         Watch watch = client.watchPrefix("a/", events::add);
         client.put("b", "outside");
@@ -31,14 +37,14 @@ class WatchTest {
         assertThat(events.take().current().map(KeyValue::value)).contains("v");
         assertThat(events.take()).isEqualTo(new WatchEvent("a/1", revision + 1, Optional.empty()));
         watch.close();
-        watch.whenClosed().get();
+        assertThat(watch.whenClosed().isDone()).isTrue();
         client.put("a/2", "after");
         client.watch("b", revision - 1, events::add);
         assertThat(events.take().key()).isEqualTo("b");
     }
 
     @Test
-    void blockedListenerMissesNothingAcrossACrash(TestCluster cluster, MetaStoreClient client) throws Exception {
+    void blockedListenerMissesNothingAcrossACrash() throws Exception {
         CompletableFuture<Void> unblocked = new CompletableFuture<>();
         client.watch("k", event -> {
             unblocked.join();
@@ -48,9 +54,7 @@ class WatchTest {
         for (int i = 0; i < 40; i++) {
             revisions.add(client.put("k", "v"));
             if (i == 20) {
-                TestMember member = cluster.leader();
-                member.kill();
-                member.restart();
+                backend.restart();
             }
         }
         unblocked.complete(null);
@@ -60,20 +64,40 @@ class WatchTest {
     }
 
     @Test
-    void failsIfItsRevisionIsCompacted(TestCluster cluster, MetaStoreClient client) {
+    void failsIfItsRevisionIsCompacted() {
         long first = client.put("k", "1");
-        assertThat(client.put("k", "2")).isEqualTo(cluster.compact()).isEqualTo(cluster.compact());
+        client.compact(client.put("k", "2"));
         assertRejected(
                 Reason.COMPACTED,
                 () -> client.watch("k", first, events::add).whenClosed().get());
     }
 
     @Test
-    void failsIfTheListenerThrows(MetaStoreClient client) {
+    void failsIfTheListenerThrows() {
         Watch watch = client.watch("k", event -> {
             throw new AssertionError("listener bug");
         });
         client.put("k", "v");
         assertThatThrownBy(watch.whenClosed()::get).hasRootCauseMessage("listener bug");
+    }
+
+    @Test
+    void resumesWithinAFragmentedRevision() throws Exception {
+        List<String> names = IntStream.range(100, 180).mapToObj(i -> "k" + i).toList();
+        names.forEach(name -> client.put(name + "-".repeat(100_000), ""));
+        CompletableFuture<Void> restarted = new CompletableFuture<>();
+        List<String> seen = new CopyOnWriteArrayList<>();
+        client.watchPrefix("k", event -> {
+            seen.add(event.key().replace("-", ""));
+            restarted.join();
+        });
+        client.deletePrefix("k");
+        await(() -> !seen.isEmpty());
+
+        backend.restart();
+        restarted.complete(null);
+
+        await(() -> seen.size() >= names.size());
+        assertThat(seen).isEqualTo(names);
     }
 }

@@ -1,0 +1,46 @@
+package io.metastore.embedded.client;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Status, membership and maintenance. Thread-safe. The methods block and throw {@link MetaStoreException}. With
+ * authentication, all but the first three need the root role.
+ *
+ * <p>A cluster refuses membership changes until its members have been connected for five seconds. These calls wait for that,
+ * up to the client's timeout.
+ */
+public interface Admin {
+    /** Returns the status of the member that the client uses. It needs no quorum. */
+    MemberStatus status();
+
+    List<ClusterMember> members();
+
+    List<Alarm> alarms();
+
+    /** Clears an alarm. A member raises it again if its cause remains. */
+    void disarm(Alarm alarm);
+
+    /** Adds a member that does not vote yet. {@code MetaStore.Builder.join} adds, starts and promotes one in a single step. */
+    ClusterMember addLearner(URI peerUrl);
+
+    /** Makes a learner a voter, as soon as it has caught up with the leader. */
+    void promote(long memberId);
+
+    /** Removes a member permanently. It stops itself, and its data directory cannot be used again. */
+    void remove(long memberId);
+
+    /**
+     * Discards all history, defragments, and clears the NOSPACE alarms. It defragments the members that this client can
+     * address: its endpoints, or its embedded member. If one of them fails, it continues with the rest and then throws.
+     */
+    void reclaimSpace();
+
+    /**
+     * Saves a backup in etcd's snapshot format, for {@code metastore snapshot restore}. An existing file is replaced only by a
+     * complete and verified one. The timeout applies to each chunk.
+     */
+    void snapshot(Path file) throws IOException;
+}

@@ -1,0 +1,166 @@
+package io.metastore.embedded.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import io.metastore.api.EtcdError;
+import io.metastore.embedded.StartupException;
+import io.metastore.embedded.client.ClusterMember;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException;
+import io.metastore.embedded.client.OutcomeUnknownException;
+import io.metastore.server.config.Flag;
+import io.metastore.server.data.DataDirectory;
+import io.metastore.server.data.Identity;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.cluster.ClusterIds;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a member that joins a running cluster. Each step can be repeated after a crash: an unstarted learner with the same
+ * peer URL is reused, a data directory with an identity skips the add, and the member requests its own promotion.
+ */
+public final class Join {
+    private static final Logger LOG = LoggerFactory.getLogger(Join.class);
+    private static final int ADD_ATTEMPTS = 3;
+    /** A restart must not wait long for the cluster, whose quorum may need this member. */
+    private static final Duration VERIFY_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final Duration POLL_PAUSE = Duration.ofMillis(20);
+
+    private final MetaStoreClient cluster;
+    private final Map<Flag, String> flags;
+    private final String name;
+    private final URI peerUrl;
+    private final Path dataDir;
+
+    private Join(MetaStoreClient cluster, Map<Flag, String> given) {
+        this.cluster = cluster;
+        this.flags = new EnumMap<>(given);
+        this.name = requireNonNull(given.get(Flag.NAME));
+        this.peerUrl = URI.create(requireNonNull(given.get(Flag.INITIAL_ADVERTISE_PEER_URLS)));
+        this.dataDir = Path.of(requireNonNull(given.get(Flag.DATA_DIR)));
+        flags.put(Flag.INITIAL_CLUSTER, name + "=" + peerUrl);
+        flags.put(Flag.INITIAL_CLUSTER_STATE, "existing");
+        flags.put(Flag.PROMOTE_WHEN_READY, "true");
+    }
+
+    /** Blocks until the member is in the member list, and starts it in the background. It is ready once it votes. */
+    public static LocalMember start(MetaStoreClient cluster, Map<Flag, String> flags, Set<URI> blockedPeers) {
+        try {
+            return new Join(cluster, flags).start(blockedPeers);
+        } catch (MetaStoreException | StartException | IOException failure) {
+            throw new StartupException("cannot join the cluster: " + failure.getMessage(), failure);
+        }
+    }
+
+    private LocalMember start(Set<URI> blockedPeers) throws StartException, IOException {
+        LocalMember.configure(flags); // rejects invalid flags before the cluster is changed
+        Optional<Identity> stored = storedIdentity();
+        if (stored.isPresent()) {
+            verifyCluster(stored.get());
+            return new LocalMember(flags, blockedPeers, Join::awaitPromotion, () -> {});
+        }
+        Entry self = enroll();
+        for (ClusterMember member : cluster.admin().members()) {
+            if (member.id() != self.id()) {
+                member.peerUrls()
+                        .forEach(url -> flags.merge(
+                                Flag.INITIAL_CLUSTER, "," + Long.toHexString(member.id()) + "=" + url, String::concat));
+            }
+        }
+        return new LocalMember(flags, blockedPeers, Join::awaitPromotion, () -> undo(self));
+    }
+
+    private Optional<Identity> storedIdentity() throws StartException, IOException {
+        try (DataDirectory data = DataDirectory.open(dataDir)) {
+            return data.isFounded() && data.hasLog() ? Optional.of(Identity.read(data)) : Optional.empty();
+        }
+    }
+
+    /** Otherwise a directory that was used alone would keep serving its own data. */
+    private void verifyCluster(Identity stored) throws StartException {
+        boolean beganAlone = ClusterIds.ofCluster(List.of(stored.memberId())) == stored.clusterId();
+        try {
+            if (cluster.withTimeout(VERIFY_TIMEOUT).admin().status().clusterId() != stored.clusterId()) {
+                throw new StartException(dataDir + " belongs to another cluster; join with an empty directory");
+            }
+        } catch (MetaStoreException unreachable) {
+            if (beganAlone) {
+                throw new StartException(
+                        dataDir + " began as a cluster of its own; start it with cluster() instead of join()",
+                        unreachable);
+            }
+        }
+    }
+
+    /** This member's place in the member list, and whether this start added it. */
+    private record Entry(long id, boolean added) {}
+
+    private Entry enroll() throws StartException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                OptionalLong earlier = findEarlierEntry();
+                return earlier.isPresent()
+                        ? new Entry(earlier.getAsLong(), false)
+                        : new Entry(cluster.admin().addLearner(peerUrl).id(), true);
+            } catch (MetaStoreException failure) {
+                boolean mayBeListed = Errors.is(failure, EtcdError.PEER_URL_EXIST)
+                        || (failure instanceof OutcomeUnknownException && Errors.isTransient(failure));
+                // The ID derives from the URL and the current second, so it can equal that of a member just removed.
+                if (attempt == ADD_ATTEMPTS
+                        || !(mayBeListed
+                                || Errors.is(failure, EtcdError.MEMBER_EXIST)
+                                || Errors.is(failure, EtcdError.MEMBER_NOT_FOUND))) {
+                    throw failure;
+                }
+                Futures.sleep(Duration.ofSeconds(1));
+            }
+        }
+    }
+
+    private OptionalLong findEarlierEntry() throws StartException {
+        OptionalLong found = OptionalLong.empty();
+        for (ClusterMember member : cluster.admin().members()) {
+            boolean sameUrl = member.peerUrls().contains(peerUrl);
+            if (sameUrl && member.clientUrls().isEmpty()) {
+                found = OptionalLong.of(member.id());
+            } else if (sameUrl || member.name().equals(name)) {
+                throw new StartException("member " + Long.toHexString(member.id()) + " already has the "
+                        + (sameUrl ? "peer URL " + peerUrl : "name " + name)
+                        + "; start it with its data directory, or remove it first if that is lost");
+            }
+        }
+        return found;
+    }
+
+    /** A learner that never starts would block other joins. */
+    private void undo(Entry self) {
+        try {
+            if (self.added() && storedIdentity().isEmpty()) {
+                cluster.admin().remove(self.id());
+            }
+        } catch (MetaStoreException | StartException | IOException failure) {
+            LOG.warn("cannot remove the learner of a failed join member={}", Long.toHexString(self.id()), failure);
+        }
+    }
+
+    private static void awaitPromotion(LocalMember member) {
+        while (!member.control().isVoter()) {
+            if (member.isTerminated()) {
+                throw new StartupException("the member stopped before its promotion", null);
+            }
+            Futures.sleep(POLL_PAUSE);
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.metastore.embedded;
+
+import static io.metastore.embedded.Checks.assertRejected;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.embedded.client.ClusterMember;
+import io.metastore.embedded.client.MemberStatus;
+import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.testing.Ports;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Execution(ExecutionMode.CONCURRENT)
+class JoinTest {
+    private final URI urlA = Ports.freeUrl();
+    private final URI urlB = Ports.freeUrl();
+
+    @TempDir
+    Path directory;
+
+    private MetaStore.Builder first() {
+        return MetaStore.inMemory(directory.resolve("a")).cluster("a", Map.of("a", urlA));
+    }
+
+    private MetaStore.Builder second(MetaStoreClient cluster) {
+        return MetaStore.onDisk(directory.resolve("b")).join("b", urlB, cluster);
+    }
+
+    @Test
+    void memberWithoutPortsGrowsRestartsAndLeaves() throws Exception {
+        try (MetaStore alone = MetaStore.inMemory(directory.resolve("a")).start()) {
+            alone.client().put("k", "v");
+        }
+        try (MetaStore a = first().start()) {
+            assertThat(a.client().admin().members().get(0).peerUrls()).containsExactly(urlA);
+            try (MetaStore b = second(a.client()).start()) {
+                assertThat(b.client().admin().members()).hasSize(2).noneMatch(ClusterMember::learner);
+            }
+        }
+        // The first member has no quorum until the second is back.
+        try (MetaStore a = first().startAsync();
+                MetaStore b = second(a.client()).start()) {
+            a.whenReady().get().leave();
+
+            assertThat(a.whenTerminated()).isCompleted();
+            assertThat(b.client().admin().members())
+                    .extracting(ClusterMember::name)
+                    .containsExactly("b");
+            assertThat(b.client().compareAndSwap("k", "v", "w")).isTrue();
+            assertRejected(Reason.INVALID_REQUEST, b::leave);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void completesAnInterruptedJoin(boolean startedAsLearner) {
+        try (MetaStore a = first().start()) {
+            long id = a.client().admin().addLearner(urlB).id();
+            if (startedAsLearner) {
+                MetaStore.onDisk(directory.resolve("b"))
+                        .cluster("b", Map.of("a", urlA, "b", urlB))
+                        .flags("--initial-cluster-state=existing")
+                        .start()
+                        .close();
+            }
+            try (MetaStore b = second(a.client()).start()) {
+                assertThat(b.client().admin().status())
+                        .extracting(MemberStatus::memberId, MemberStatus::learner)
+                        .containsExactly(id, false);
+            }
+        }
+    }
+
+    @Test
+    void failedJoinLeavesTheClusterUnchanged() throws Exception {
+        MetaStore.onDisk(directory.resolve("b")).start().close();
+        try (MetaStore a = first().start()) {
+            MetaStoreClient client = a.client();
+            assertFails(second(client), "belongs to another cluster");
+            assertFails(MetaStore.inMemory().join("a", urlB, client), "already has the name a");
+            assertFails(MetaStore.inMemory().join("b", urlA, client), "already has the peer URL");
+            assertFails(MetaStore.inMemory().join("b", urlB, client).listen(urlA), String.valueOf(urlA.getPort()));
+            assertThat(client.admin().members()).hasSize(1);
+
+            try (MetaStore b = MetaStore.inMemory().join("b", urlB, client).start()) {
+                assertThat(b.client().admin().members()).hasSize(2);
+            }
+        }
+    }
+
+    @Test
+    void newMembersDoNotFormASecondCluster() {
+        try (MetaStore a = first().start()) {
+            Map<String, URI> longer = Map.of("a", a.peerEndpoints().get(0), "b", urlB, "c", Ports.freeUrl());
+            assertFails(MetaStore.inMemory().cluster("b", longer), urlA + "] belong to another cluster");
+        }
+    }
+
+    private static void assertFails(MetaStore.Builder builder, String message) {
+        assertThatThrownBy(builder::start).isInstanceOf(StartupException.class).hasMessageContaining(message);
+    }
+}

@@ -1,0 +1,155 @@
+package io.metastore.embedded;
+
+import static io.metastore.embedded.Checks.assertRejected;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.RejectedException;
+import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.testing.Ports;
+import io.metastore.embedded.testing.TestCluster;
+import io.metastore.server.tls.CertificateFiles;
+import io.metastore.server.tls.SelfSigned;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigInteger;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Execution(ExecutionMode.CONCURRENT)
+class RemoteBuilderTest {
+    private static final BouncyCastleProvider PROVIDER = new BouncyCastleProvider();
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @CsvSource({"EC,SHA256withECDSA", "RSA,SHA256withRSA", "Ed25519,Ed25519"})
+    void connectsWithMutualTls(String algorithm, String signature) throws Exception {
+        // Only Bouncy Castle's EC keys keep their curve when they are written as SEC 1.
+        KeyPairGenerator generator = algorithm.equals("RSA")
+                ? KeyPairGenerator.getInstance(algorithm)
+                : KeyPairGenerator.getInstance(algorithm, PROVIDER);
+        generator.initialize(algorithm.equals("RSA") ? 2048 : 256);
+        KeyPair keys = generator.generateKeyPair();
+        X509Certificate own = selfSigned(keys, signature);
+        Path certificate = writePem("client.pem", own);
+        Path key = writePem("client-key.pem", keys.getPrivate());
+        try (TestCluster cluster = TestCluster.builder()
+                .tls(true)
+                .flags("--client-cert-auth", "--trusted-ca-file=" + certificate)
+                .start()) {
+            List<URI> endpoints = cluster.clientEndpoints();
+            RemoteBuilder mutual = MetaStore.remote(endpoints).clientCertificate(certificate, key);
+            try (RemoteClient distrustful = mutual.connect();
+                    RemoteClient client =
+                            mutual.trustedCa(cluster.certificate()).connect();
+                    RemoteClient anonymous = MetaStore.remote(endpoints)
+                            .trustedCa(cluster.certificate())
+                            .timeout(Duration.ofSeconds(1))
+                            .connect()) {
+                assertThatThrownBy(() -> distrustful.put("k", ""))
+                        .isInstanceOf(RejectedException.class)
+                        .hasMessageContaining("PKIX");
+                assertRejected(Reason.UNAVAILABLE, () -> anonymous.put("k", ""));
+                assertThat(client.putIfAbsent("k", "")).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void sslContextVerifiesTheHostName() throws Exception {
+        CertificateFiles files = new SelfSigned(directory, List.of("localhost"), 1).files();
+        KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+        trusted.load(null);
+        try (InputStream pem = Files.newInputStream(files.certificate())) {
+            trusted.setCertificateEntry(
+                    "member", CertificateFactory.getInstance("X.509").generateCertificate(pem));
+        }
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(trusted);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trust.getTrustManagers(), null);
+        try (TestCluster cluster = TestCluster.builder()
+                .tls(true)
+                .flags("--cert-file=" + files.certificate(), "--key-file=" + files.key())
+                .start()) {
+            int port = cluster.clientEndpoints().get(0).getPort();
+            try (RemoteClient byName =
+                            MetaStore.remote("localhost:" + port).tls(context).connect();
+                    RemoteClient byAddress =
+                            MetaStore.remote("127.0.0.1:" + port).tls(context).connect()) {
+                assertThat(byName.get("k")).isEmpty();
+                assertThatThrownBy(() -> byAddress.get("k")).hasMessageContaining("subject alternative names");
+            }
+        }
+    }
+
+    @Test
+    void rejectsInvalidSettings() throws Exception {
+        String address = Ports.freeUrl().getAuthority();
+        Path empty = Files.createFile(directory.resolve("empty.pem"));
+        Map.of(
+                        "at least one endpoint", MetaStore.remote(),
+                        "expected an endpoint", MetaStore.remote("ftp://" + address),
+                        "out of range", MetaStore.remote("127.0.0.1:70000"),
+                        "must not contain credentials", MetaStore.remote("http://user:password@" + address),
+                        "not https", MetaStore.remote("http://" + address).trustedCa(empty),
+                        "missing.pem", MetaStore.remote(address).trustedCa(directory.resolve("missing.pem")),
+                        "no unencrypted private key", MetaStore.remote(address).clientCertificate(empty, empty),
+                        "not both", MetaStore.remote(address).trustedCa(empty).tls(SSLContext.getDefault()),
+                        "must be positive", MetaStore.remote(address).timeout(Duration.ZERO))
+                .forEach((message, builder) -> assertThatThrownBy(builder::connect)
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining(message));
+    }
+
+    private static X509Certificate selfSigned(KeyPair keys, String signature) throws Exception {
+        X500Name name = new X500Name("CN=client");
+        Date end = Date.from(Instant.now().plus(Duration.ofDays(1)));
+        return new JcaX509CertificateConverter()
+                .getCertificate(
+                        new JcaX509v3CertificateBuilder(name, BigInteger.ONE, new Date(0), end, name, keys.getPublic())
+                                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                                .build(new JcaContentSignerBuilder(signature)
+                                        .setProvider(PROVIDER)
+                                        .build(keys.getPrivate())));
+    }
+
+    /** Writes an EC key as SEC 1, an RSA key as PKCS #1, and any other as PKCS #8. */
+    private Path writePem(String name, Object content) throws IOException {
+        Path file = directory.resolve(name);
+        try (JcaPEMWriter pem = new JcaPEMWriter(Files.newBufferedWriter(file))) {
+            pem.writeObject(content);
+        }
+        return file;
+    }
+}

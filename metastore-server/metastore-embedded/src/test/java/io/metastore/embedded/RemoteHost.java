@@ -1,0 +1,23 @@
+package io.metastore.embedded;
+
+import io.metastore.embedded.client.RemoteClient;
+import io.metastore.embedded.recipes.Registration;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** An application for {@link ShadedJarIT} that only connects. Its arguments are an endpoint, a certificate and its key. */
+final class RemoteHost {
+    private RemoteHost() {}
+
+    public static void main(String[] args) {
+        Path certificate = Path.of(args[1]);
+        try (RemoteClient client = MetaStore.remote(args[0])
+                        .trustedCa(certificate)
+                        .clientCertificate(certificate, Path.of(args[2]))
+                        .connect();
+                Registration registration = Registration.start(client, "registered", "", Duration.ofMinutes(1))) {
+            registration.whenReady().join();
+            client.put("members", String.valueOf(client.admin().members().size()));
+        }
+    }
+}

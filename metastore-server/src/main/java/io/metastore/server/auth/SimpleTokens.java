@@ -21,6 +21,11 @@ public final class SimpleTokens implements Tokens, AuthListener {
     /** A token in use is written to no more often than this. */
     private static final long RESOLUTION_NANOS = Duration.ofSeconds(1).toNanos();
 
+    /** A token with its map entry. */
+    static final int TOKEN_BYTES = 192;
+
+    private volatile long maxTokens = Long.MAX_VALUE;
+    private volatile Runnable onEviction = () -> {};
     private final long ttlNanos;
     private final LongSupplier nanoTime;
     private final SecureRandom random = new SecureRandom();
@@ -100,7 +105,39 @@ public final class SimpleTokens implements Tokens, AuthListener {
 
     @Override
     public void loggedIn(String user, String token, long index) {
-        logins.put(token + "." + Long.toUnsignedString(index), new Login(user, nanoTime.getAsLong() + ttlNanos));
+        if (logins.size() >= maxTokens) {
+            evictIdlest();
+        }
+        // Interned, because a name may be long and each log entry has its own copy.
+        logins.put(
+                token + "." + Long.toUnsignedString(index), new Login(user.intern(), nanoTime.getAsLong() + ttlNanos));
+    }
+
+    /**
+     * Bounds the memory of tokens. At the bound the least recently used ones expire early, and their clients log in
+     * again. Refusing logins instead would let one user lock out all others.
+     */
+    public void limitTo(long maxBytes, Runnable evicted) {
+        maxTokens = Math.max(1, maxBytes / TOKEN_BYTES);
+        onEviction = evicted;
+    }
+
+    public long heapBytes() {
+        return (long) logins.size() * TOKEN_BYTES;
+    }
+
+    /** Evicts an eighth, which amortizes the sort. */
+    private void evictIdlest() {
+        long now = nanoTime.getAsLong();
+        long[] remaining = logins.values().stream()
+                .mapToLong(login -> login.endsNanos - now)
+                .sorted()
+                .toArray();
+        if (remaining.length > 0) {
+            long cutoff = remaining[remaining.length / 8];
+            logins.values().removeIf(login -> login.endsNanos - now <= cutoff);
+            onEviction.run();
+        }
     }
 
     @Override

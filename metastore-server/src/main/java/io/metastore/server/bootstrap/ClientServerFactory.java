@@ -4,6 +4,8 @@ import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.metastore.raft.RaftNode;
+import io.metastore.server.admission.Admission;
+import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
@@ -20,10 +22,13 @@ import io.metastore.server.grpc.watch.WatchService;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.http.Health;
 import io.metastore.server.http.HttpEndpoint;
+import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
+import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Scrapes;
 import io.metastore.server.metrics.binder.MemberMetrics;
+import io.metastore.server.metrics.binder.MemoryMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.transport.FileDescriptorQuota;
@@ -37,6 +42,7 @@ import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.watch.WatchHub;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
@@ -44,9 +50,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Builds a member's client services and serves them over gRPC, over HTTP and in process. */
 final class ClientServerFactory {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientServerFactory.class);
+    private static final long LEASE_BYTES = 400;
     private static final long GATEWAY_WARMUP_DELAY_SECONDS = 1;
     private static final int READ_QUEUE = 10_000;
     private static final int DEFRAG_QUEUE = 64;
@@ -59,6 +69,7 @@ final class ClientServerFactory {
     private final MemberThreads threads;
     private final Instrumentation instrumentation;
     private final Closer closer;
+    private final MemoryAccount account;
     private final SecureRandom random = new SecureRandom();
 
     ClientServerFactory(
@@ -76,6 +87,7 @@ final class ClientServerFactory {
         this.threads = threads;
         this.instrumentation = instrumentation;
         this.closer = closer;
+        this.account = new MemoryAccount(MemoryBudget.of(config).clientBytes());
     }
 
     /** Services that are built but do not listen yet. */
@@ -127,6 +139,7 @@ final class ClientServerFactory {
     /** Builds the services. Does not block and needs no leader. */
     Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry) {
         MemoryBudget memory = MemoryBudget.of(config);
+        startAccounting(memory, expiry);
         ExecutorService readers = threads.pool("read", memory.readThreads(), READ_QUEUE);
         ExecutorService urgentReaders = threads.pool("urgent-read", 2, READ_QUEUE);
         ExecutorService defrag = threads.pool("defrag", 1, DEFRAG_QUEUE);
@@ -167,6 +180,7 @@ final class ClientServerFactory {
                         learner,
                         leader,
                         memory,
+                        account,
                         new Services.Observers(
                                 new CallMetrics(
                                         instrumentation.metrics(),
@@ -179,11 +193,8 @@ final class ClientServerFactory {
         Health health = new Health(state, raft, gate, replica.memberId(), urgentReaders);
         bindMetrics(hub, health);
         Scrapes scrapes = new Scrapes(instrumentation.metrics(), readers);
-        Gateway gateway = new Gateway(
-                loopback,
-                Services.maxMessageBytes(config),
-                Services.transportLimitBytes(config),
-                memory.responseBytes());
+        Gateway gateway =
+                new Gateway(loopback, Services.maxMessageBytes(config), Services.transportLimitBytes(config), account);
         StatsEndpoint stats = new StatsEndpoint(
                 callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
         HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
@@ -201,17 +212,41 @@ final class ClientServerFactory {
         GrpcServer.Settings settings = new GrpcServer.Settings(
                 threads.prefix(),
                 listeners.clients().listeners(),
-                FileDescriptorQuota.CLIENTS.connections(),
+                maxConnections(memory),
                 config.bounds().connectionsPerAddress(),
                 inProcessName,
                 config.eventLoops(),
                 Services.transportLimitBytes(config),
-                memory.requestBytes(),
-                memory.callBytes(),
+                new Admission(account, Services.sizeLimit(config)),
                 config.maxConcurrentStreams(),
                 config.keepAlive(),
                 config.reusePort());
         return new Prepared(listeners, settings, services, front, loopback);
+    }
+
+    private void startAccounting(MemoryBudget memory, ExpiryQueue expiry) {
+        if (config.maxRequestBytes() > memory.maxRequestBytes()) {
+            LOG.warn(
+                    "--max-request-bytes exceeds what the memory budget can serve, so larger requests are refused; raise --memory-budget maxRequestBytes={} servedBytes={}",
+                    config.maxRequestBytes(),
+                    memory.maxRequestBytes());
+        }
+        MemoryMetrics.bind(instrumentation.metrics(), account);
+        MemoryAccount.Share tokens = account.share(MemoryUse.TOKENS);
+        if (callers.tokens() instanceof SimpleTokens simple) {
+            simple.limitTo(tokens.limit(), tokens::refused);
+        }
+        // Replicated state also grows through other members, so it is measured instead of reserved.
+        threads.repeat(Duration.ofSeconds(1), () -> {
+            account.share(MemoryUse.LEASES).set(expiry.size() * LEASE_BYTES);
+            tokens.set(callers.tokens() instanceof SimpleTokens simple ? simple.heapBytes() : 0);
+        });
+    }
+
+    private int maxConnections(MemoryBudget memory) {
+        int configured = config.bounds().connections();
+        return Math.min(
+                FileDescriptorQuota.CLIENTS.connections(), configured == 0 ? memory.maxConnections() : configured);
     }
 
     /** Every request checks this, so the result is cached until the member list changes. */
@@ -240,6 +275,7 @@ final class ClientServerFactory {
                 threads.timer(),
                 config.watchProgressInterval(),
                 Services.maxMessageBytes(config),
+                account,
                 callers.auditor())));
         replica.state().auth().addListener(new AuthListener() {
             @Override

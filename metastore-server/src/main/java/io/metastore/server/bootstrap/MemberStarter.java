@@ -250,7 +250,7 @@ final class MemberStarter {
             InitialCheck.run(memberId, state, peers.hashes());
         }
         Quota quota = state.quota(config.quotaBytes());
-        OwnProposals own = new OwnProposals(memberId);
+        OwnProposals own = new OwnProposals(memberId, memory.proposalBytes());
         Applier applier = new Applier(
                 state, quota, own, instrumentation.slowApplies(), instrumentation.requests(), storage.maxReadBytes());
         applier.onLeadership(new LeaderLog(state.members()));

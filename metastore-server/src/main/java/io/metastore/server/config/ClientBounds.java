@@ -6,13 +6,23 @@ package io.metastore.server.config;
  * @param connectionsPerAddress maximum open connections per IP address
  * @param leases cluster-wide lease count at which this member rejects grants
  * @param wrongPasswords distinct wrong passwords per address or user before logins are rate-limited
+ * @param connections maximum open client connections; 0 derives the limit from the memory budget
+ * @param concurrentRequests maximum unary requests in flight on this member
  */
-public record ClientBounds(int connectionsPerAddress, int leases, int wrongPasswords) {
+public record ClientBounds(
+        int connectionsPerAddress, int leases, int wrongPasswords, int connections, int concurrentRequests) {
+    /** Uses the defaults for connections and concurrent requests. */
+    public ClientBounds(int connectionsPerAddress, int leases, int wrongPasswords) {
+        this(connectionsPerAddress, leases, wrongPasswords, 0, Integer.MAX_VALUE);
+    }
+
     static ClientBounds from(TypedOptions typed) {
         return new ClientBounds(
                 bound(typed, Flag.MAX_CONNECTIONS_PER_ADDRESS),
                 bound(typed, Flag.MAX_LEASES),
-                bound(typed, Flag.MAX_WRONG_PASSWORDS));
+                bound(typed, Flag.MAX_WRONG_PASSWORDS),
+                (int) typed.between(Flag.MAX_CONNECTIONS, 0, Integer.MAX_VALUE),
+                bound(typed, Flag.MAX_CONCURRENT_REQUESTS));
     }
 
     private static int bound(TypedOptions typed, Flag flag) {

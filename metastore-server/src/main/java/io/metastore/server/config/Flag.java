@@ -501,6 +501,18 @@ public enum Flag {
             "max-connections-per-address",
             "1000",
             "Maximum open connections per client IP address, except 127.0.0.1 and ::1; 0 is unlimited."),
+    MAX_CONNECTIONS(
+            METASTORE,
+            UINT,
+            "max-connections",
+            "0",
+            "Maximum open client connections; further ones wait. 0 derives it from the memory budget."),
+    MAX_CONCURRENT_REQUESTS(
+            METASTORE,
+            UINT,
+            "max-concurrent-requests",
+            "0",
+            "Maximum unary requests in flight; further ones are refused. 0 leaves it to the memory budget."),
     MAX_LEASES(METASTORE, UINT, "max-leases", "1000000", "Maximum number of leases; 0 is unlimited."),
     MAX_WRONG_PASSWORDS(
             METASTORE,

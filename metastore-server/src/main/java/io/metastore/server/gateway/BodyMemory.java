@@ -1,33 +1,33 @@
 package io.metastore.server.gateway;
 
-import java.util.concurrent.atomic.AtomicLong;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
 
 /**
  * Limits the memory of partly received requests across all connections, because they may be large
  * and their senders slow. Thread-safe.
  */
 final class BodyMemory {
-    /** What is smaller is not counted. */
+    /** Smaller bodies are not counted. */
     private static final int LEAST_BYTES = 16 << 10;
 
-    private final long maxBytes;
-    private final AtomicLong taken = new AtomicLong();
+    private final MemoryAccount.Share share;
 
-    BodyMemory(long maxBytes) {
-        this.maxBytes = maxBytes;
+    BodyMemory(MemoryAccount account) {
+        this.share = account.share(MemoryUse.BUFFERED_INPUT);
     }
 
-    /**
-     * Notes what a request takes now.
-     *
-     * @param before what was noted of it last
-     * @return false if there is no room for it, and nothing was noted
-     */
+    /** Resizes the charge for one body, or returns false and changes nothing. A single body always fits. */
     boolean change(int before, int now) {
         long more = counted(now) - counted(before);
-        if (more != 0 && taken.addAndGet(more) > maxBytes && more > 0) {
-            taken.addAndGet(-more);
-            return false;
+        if (more < 0) {
+            share.release(-more);
+        } else if (more > 0 && !share.tryAcquire(more)) {
+            if (share.held() > counted(before)) {
+                share.refused();
+                return false;
+            }
+            share.charge(more);
         }
         return true;
     }

@@ -1,6 +1,7 @@
 package io.metastore.server.gateway;
 
 import io.grpc.Channel;
+import io.metastore.server.memory.MemoryAccount;
 import io.netty.channel.ChannelHandler;
 import java.util.Set;
 
@@ -34,18 +35,12 @@ public final class Gateway {
      * @param maxMessageBytes the maximum request size
      * @param transportLimitBytes the largest message that is read completely, so that the error can
      * state its size
-     * @param answerBytes the total memory for large responses; half as much is allowed for partly
-     * received requests
+     * @param memory is charged for large responses and partly received requests
      */
-    public Gateway(Channel member, int maxMessageBytes, int transportLimitBytes, long answerBytes) {
+    public Gateway(Channel member, int maxMessageBytes, int transportLimitBytes, MemoryAccount memory) {
         // Base64 makes four bytes of three.
         int maxBodyBytes = (int) Math.min(Integer.MAX_VALUE / 2, transportLimitBytes * 3L / 2);
-        parts = new Parts(
-                member,
-                maxMessageBytes,
-                maxBodyBytes,
-                new BodyMemory(Math.max(2L * maxBodyBytes, answerBytes / 2)),
-                new ResponseMemory(answerBytes));
+        parts = new Parts(member, maxMessageBytes, maxBodyBytes, new BodyMemory(memory), new ResponseMemory(memory));
     }
 
     /**

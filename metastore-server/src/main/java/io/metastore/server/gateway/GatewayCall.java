@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.gateway.Routes.Route;
 import io.metastore.server.grpc.wire.GrpcErrors;
+import io.metastore.server.memory.RequestSizeLimit;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -238,6 +239,9 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     }
 
     private Status tooLarge(long bytes) {
+        if (bytes <= parts.maxMessageBytes()) { // the memory budget has lowered the limit for bodies
+            return RequestSizeLimit.unaffordable(bytes, parts.maxBodyBytes());
+        }
         return Status.RESOURCE_EXHAUSTED.withDescription(String.format(
                 Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, parts.maxMessageBytes()));
     }

@@ -8,6 +8,8 @@ import com.google.protobuf.Message;
 import io.grpc.Drainable;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.metastore.api.EtcdError;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,24 +22,28 @@ import java.util.concurrent.atomic.AtomicLong;
  * bytes before parsing. Thread-safe.
  */
 final class ResponseMemory {
-    /** What is smaller is not counted. */
+    /** Smaller responses are not counted. */
     private static final int LARGE_BYTES = 1 << 20;
-    /** What a message, a text or bytes take beside their content, as an object and as JSON alike. */
+    /** The overhead of a message, string or bytes field, as an object and as JSON. */
     private static final int VALUE_BYTES = 48;
 
     private static final int WIRE_BYTES = 2;
 
     private final long maxBytes;
+    private final MemoryAccount.Share share;
+
+    /** The part of the share that JSON responses hold. */
     private final AtomicLong taken = new AtomicLong();
 
-    ResponseMemory(long maxBytes) {
-        this.maxBytes = maxBytes;
+    ResponseMemory(MemoryAccount account) {
+        this.maxBytes = account.capacity() / 2;
+        this.share = account.share(MemoryUse.LARGE_RESPONSES);
     }
 
     /**
-     * An answer that was read.
+     * A parsed response.
      *
-     * @param bytes taken for it, to be given back; its JSON is not longer. 0 if it is small
+     * @param bytes its charge, which is at least the size of its JSON; 0 if it is small
      */
     record Held(Message message, long bytes) {}
 
@@ -68,22 +74,28 @@ final class ResponseMemory {
         }
     }
 
-    /** Takes more for an answer, and returns what it has then. */
+    /** Adds to a response's charge and returns the sum. */
     private long take(long before, long more) {
         long bytes = before + more;
         long most = Math.min(maxBytes, Integer.MAX_VALUE); // JSON is one buffer
         if (bytes > most) {
             throw new ResponseTooLargeException(bytes, most);
         }
+        // The call has already waited for its turn, and releases that reservation when it closes.
+        share.charge(more);
         if (taken.addAndGet(more) > maxBytes) {
             give(more);
+            share.refused();
             throw EtcdError.TOO_MANY_REQUESTS.exception();
         }
         return bytes;
     }
 
     void give(long bytes) {
-        taken.addAndGet(-bytes);
+        if (bytes > 0) {
+            taken.addAndGet(-bytes);
+            share.release(bytes);
+        }
     }
 
     /** How many messages, texts and bytes there are within a message. */

@@ -7,11 +7,12 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
+import io.metastore.server.admission.Admission;
+import io.metastore.server.admission.StalledClients;
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
 import io.metastore.server.replication.LoopContext;
 import io.metastore.server.tls.ServerTls;
-import io.metastore.server.transport.AddressBudget;
 import io.metastore.server.transport.AddressLimit;
 import io.metastore.server.transport.ConnectionLimit;
 import io.metastore.server.transport.FileDescriptorQuota;
@@ -50,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Handlers run directly on the event loop of their connection and must not block it.
  */
 public final class GrpcServer implements AutoCloseable {
-    private static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
+
     private static final int MAX_METADATA_BYTES = 16 << 10;
     /**
      * Under load a client that cancels calls resets a few hundred streams per second, which etcd
@@ -94,8 +95,7 @@ public final class GrpcServer implements AutoCloseable {
      * @param maxConnections limit on open connections across all listeners; further connections
      * wait
      * @param maxConnectionsPerAddress limit per client address; further connections are closed
-     * @param requestBytes memory limit for the requests of in-flight calls, across all connections
-     * @param callBytes memory limit for the state of open calls
+     * @param admission limits the memory of calls and requests across all connections
      */
     public record Settings(
             String threadPrefix,
@@ -105,8 +105,7 @@ public final class GrpcServer implements AutoCloseable {
             String inProcessName,
             int eventLoops,
             int maxInboundMessageBytes,
-            long requestBytes,
-            long callBytes,
+            Admission admission,
             long maxConcurrentStreams,
             KeepAlive keepAlive,
             boolean reusePort) {
@@ -123,8 +122,7 @@ public final class GrpcServer implements AutoCloseable {
                     inProcessName,
                     1,
                     maxInboundMessageBytes,
-                    requestBytes,
-                    callBytes,
+                    admission,
                     maxConcurrentStreams,
                     keepAlive,
                     reusePort);
@@ -168,8 +166,8 @@ public final class GrpcServer implements AutoCloseable {
                 new FailureGate(failed),
                 new AddressLimit(settings.maxConnectionsPerAddress(), rejected),
                 new ConnectionLimit(settings.maxConnections()),
-                new RequestBudget(Math.max(4L * settings.maxInboundMessageBytes(), settings.requestBytes())),
-                new AddressBudget(settings.callBytes()));
+                new StalledClients(settings.admission()));
+        var unused = acceptLoop.scheduleWithFixedDelay(sockets.stalled::check, 1, 1, TimeUnit.SECONDS);
         GrpcServer server;
         try {
             List<SocketAddress> bound = new ArrayList<>();
@@ -206,7 +204,9 @@ public final class GrpcServer implements AutoCloseable {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(
                         socket.address(),
                         InternalNettyServerCredentials.create(new GrpcNegotiation(
-                                offer, sockets.calls, settings.keepAlive().minTime())))
+                                offer,
+                                settings.admission()::install,
+                                settings.keepAlive().minTime())))
                 .bossEventLoopGroup(sockets.acceptLoop)
                 .workerEventLoopGroup(sockets.loops)
                 .channelFactory(sockets.channels(socket))
@@ -217,9 +217,8 @@ public final class GrpcServer implements AutoCloseable {
                 .decompressorRegistry(DECOMPRESSORS)
                 .withOption(ChannelOption.SO_BACKLOG, 1024)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(256 << 10, 1 << 20))
-                .initialFlowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                .flowControlWindow(settings.admission().streamWindowBytes())
                 .maxInboundMessageSize(settings.maxInboundMessageBytes())
-                .addStreamTracerFactory(sockets.requests)
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(
                         (int) Math.min(settings.maxConcurrentStreams(), MAX_CALLS_PER_CONNECTION))
@@ -295,12 +294,11 @@ public final class GrpcServer implements AutoCloseable {
             FailureGate gate,
             AddressLimit perAddress,
             ConnectionLimit limit,
-            RequestBudget requests,
-            AddressBudget calls) {
+            StalledClients stalled) {
         ChannelFactory<ServerChannel> channels(ListenSocket socket) {
             return () -> {
                 ServerChannel channel = socket.channels().newChannel();
-                channel.pipeline().addLast(perAddress, limit, connections, gate);
+                channel.pipeline().addLast(perAddress, limit, connections, stalled, gate);
                 return channel;
             };
         }

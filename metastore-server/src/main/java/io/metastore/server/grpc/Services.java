@@ -6,6 +6,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.metastore.server.admission.ConcurrencyLimit;
 import io.metastore.server.auth.Passwords;
 import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.auth.Tokens;
@@ -23,6 +24,7 @@ import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.AccessCheck;
 import io.metastore.server.grpc.auth.AccessRule;
 import io.metastore.server.grpc.auth.AuthService;
+import io.metastore.server.grpc.auth.AuthSizeLimit;
 import io.metastore.server.grpc.auth.LoginBackoff;
 import io.metastore.server.grpc.concurrency.ElectionService;
 import io.metastore.server.grpc.concurrency.LockService;
@@ -41,7 +43,10 @@ import io.metastore.server.grpc.lease.LeaseService;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.LeaseAuthority;
+import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
+import io.metastore.server.memory.MemoryUse;
+import io.metastore.server.memory.RequestSizeLimit;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
@@ -111,6 +116,7 @@ public final class Services {
             BooleanSupplier learner,
             LeaderMonitor leader,
             MemoryBudget memory,
+            MemoryAccount account,
             Observers observers) {}
 
     /**
@@ -122,7 +128,7 @@ public final class Services {
         Auditor audit = parts.observers().audit();
         MetricsInterceptor counted =
                 new MetricsInterceptor(calls, parts.observers().slow());
-        CallChecks checks = new CallChecks(parts.learner(), parts.leader(), maxMessageBytes(parts.config()));
+        CallChecks checks = new CallChecks(parts.learner(), parts.leader(), sizeLimit(parts.config()));
         ReceiveLimit limit = new ReceiveLimit(checks);
         // The last interceptor is called first.
         ServerInterceptor[] outer = audit == null
@@ -152,6 +158,11 @@ public final class Services {
                     new TokenWait(parts.access(), parts.gate(), parts.replica().state()::appliedIndex, parts.leader());
             services.replaceAll(service -> ServerInterceptors.intercept(service, wait));
         }
+        if (parts.config().bounds().concurrentRequests() < Integer.MAX_VALUE) {
+            ConcurrencyLimit concurrency =
+                    new ConcurrencyLimit(parts.config().bounds().concurrentRequests());
+            services.replaceAll(service -> ServerInterceptors.intercept(service, concurrency));
+        }
         services.forEach(Services::requireRules);
         services.forEach(service -> service.getMethods()
                 .forEach(method -> MetricsInterceptor.counters(calls, method.getMethodDescriptor())));
@@ -163,8 +174,7 @@ public final class Services {
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
         Executor readers = parts.pools().readers();
-        ResponseBudget budget = new ResponseBudget(
-                parts.memory().responseBytes(), parts.memory().smallResponseBytes());
+        ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
@@ -241,13 +251,16 @@ public final class Services {
     }
 
     private static AuthService authService(Parts parts) {
+        AuthSizeLimit limit = new AuthSizeLimit(parts.account(), parts.replica().proposer()::submit);
+        parts.replica().state().auth().addListener(limit);
+        limit.published(parts.access().state());
         return new AuthService(new AuthService.Parts(
                 parts.access(),
                 parts.tokens(),
                 parts.passwords(),
                 new LoginBackoff(parts.config().bounds().wrongPasswords(), System::nanoTime, parts.random()),
                 parts.gate(),
-                parts.replica().proposer()::submit,
+                limit::submit,
                 parts.replica().state().store()::currentRevision,
                 parts.headers()));
     }
@@ -271,6 +284,12 @@ public final class Services {
      * etcd's text.
      */
     public static int transportLimitBytes(ServerConfig config) {
-        return Math.max(maxMessageBytes(config), (int) Math.min(4L * config.maxRequestBytes(), 64 << 20));
+        long wanted = Math.max(maxMessageBytes(config), Math.min(4L * config.maxRequestBytes(), 64 << 20));
+        return (int) Math.min(wanted, sizeLimit(config).affordableBytes() + (4L << 20));
+    }
+
+    public static RequestSizeLimit sizeLimit(ServerConfig config) {
+        return new RequestSizeLimit(
+                maxMessageBytes(config), MemoryBudget.of(config).maxRequestBytes());
     }
 }

@@ -71,31 +71,34 @@ public record MemoryBudget(long heapBytes, long directBytes, long engineBytes) {
 
     /** Undelivered events are read from history again, so a large heap needs no larger queues. */
     public WatchConfig watches() {
-        return WatchConfig.forHeap(Math.min(heapBytes, 384 * MIB));
+        WatchConfig usual = WatchConfig.forHeap(heapBytes);
+        return new WatchConfig(
+                usual.maxWatches(),
+                usual.maxWatcherBytes(),
+                usual.maxStreamBytes(),
+                Math.min(48 * MIB, heapBytes / 32),
+                usual.maxReplyBytes(),
+                (int) Math.min(usual.maxInboxBytes(), heapBytes / 32),
+                usual.maxRecentBytes());
     }
 
-    /** Responses that clients have not read yet. */
-    public long responseBytes() {
-        return Math.min(heapBytes / 4, directBytes / 2);
+    /** The capacity of the {@link MemoryAccount}. Its bytes may be on the heap or in direct buffers. */
+    public long clientBytes() {
+        return Math.min(heapBytes / 2, directBytes);
     }
 
-    /** Unread responses below 1 MiB, which have a limit of their own. */
-    public long smallResponseBytes() {
-        return Math.min(heapBytes / 4, directBytes / 4);
+    /** The largest request that can be received, replicated and applied. Every budget serves etcd's default. */
+    public int maxRequestBytes() {
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(2 * MIB, heapBytes / 24));
     }
 
-    /** Requests of calls in flight. */
-    public long requestBytes() {
-        return Math.min(heapBytes / 4, directBytes / 2);
-    }
-
-    /** The state of open calls. */
-    public long callBytes() {
-        return heapBytes / 2;
+    /** The default limit on client connections, whose state and first calls are outside the account. */
+    public int maxConnections() {
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(1024, heapBytes / (32 << 10)));
     }
 
     /** Audit records that wait for the disk. 32 MiB hold one second at 200,000 calls per second. */
     public long auditBytes() {
-        return Math.min(32 * MIB, heapBytes / 8);
+        return Math.min(32 * MIB, heapBytes / 16);
     }
 }

@@ -8,8 +8,10 @@ import io.metastore.server.audit.Origin;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.util.AsciiString;
 import java.time.Duration;
+import java.util.function.BiConsumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -23,24 +25,26 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
     public static final Attributes.Key<String> COMMON_NAME = Attributes.Key.create("metastore-common-name");
 
     private final ProtocolDetector.Offer offer;
-    private final @Nullable AddressBudget calls;
+    private final BiConsumer<Channel, Http2ConnectionHandler> admission;
     private final Duration minPingInterval;
 
     /**
      * For connections whose calls are limited elsewhere.
      */
     public GrpcNegotiation(ProtocolDetector.Offer offer) {
-        this(offer, null, Duration.ZERO);
+        this(offer, (channel, handler) -> {}, Duration.ZERO);
     }
 
     /**
-     * @param calls the memory budget for open calls on all connections; a connection that exceeds
-     * it is closed
+     * @param admission installs the limits on a connection's calls
      * @param minPingInterval the interval that the gRPC server enforces, from which TLS connections are exempt
      */
-    public GrpcNegotiation(ProtocolDetector.Offer offer, @Nullable AddressBudget calls, Duration minPingInterval) {
+    public GrpcNegotiation(
+            ProtocolDetector.Offer offer,
+            BiConsumer<Channel, Http2ConnectionHandler> admission,
+            Duration minPingInterval) {
         this.offer = offer;
-        this.calls = calls;
+        this.admission = admission;
         this.minPingInterval = minPingInterval;
     }
 
@@ -56,6 +60,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
             @Nullable SSLSession session,
             @Nullable String commonName) {
         Channel channel = context.channel();
+        admission.accept(channel, handler); // first, so that it sees only the frames that are routed to gRPC
         Attributes.Builder attributes = Attributes.newBuilder()
                 .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, channel.remoteAddress())
                 .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, channel.localAddress())
@@ -69,10 +74,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
             attributes.set(COMMON_NAME, commonName);
         }
         channel.pipeline().addBefore(context.name(), null, new WriteCoalescingHandler());
-        if (calls != null) {
-            channel.pipeline()
-                    .addBefore(context.name(), null, StreamMemoryLimiter.of(channel, handler, calls, offer.rejected()));
-        }
+
         if (offer.http() != null) {
             StreamRouter.install(handler, offer.http());
         }

@@ -95,4 +95,19 @@ class SimpleTokensTest {
     private void pass(Duration duration) {
         time.addAndGet(duration.toNanos());
     }
+
+    @Test
+    void leastRecentlyUsedTokenIsEvictedAtTheLimit() {
+        tokens.limitTo(2L * SimpleTokens.TOKEN_BYTES, () -> {});
+        tokens.loggedIn("u", "used", 1);
+        tokens.loggedIn("u", "idle", 2);
+        time.addAndGet(TTL.toNanos() / 2);
+        assertThat(tokens.callerOf("used.1", auth)).isNotNull();
+
+        tokens.loggedIn("u", "new", 3);
+
+        assertThat(tokens.callerOf("idle.2", auth)).isNull();
+        assertThat(tokens.callerOf("used.1", auth)).isNotNull();
+        assertThat(tokens.callerOf("new.3", auth)).isNotNull();
+    }
 }

@@ -9,6 +9,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.metastore.server.memory.MemoryAccount;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -56,8 +57,12 @@ class BodyMemoryTest {
     };
 
     /** Two of the requests fit. */
-    private final Gateway.Parts parts =
-            new Gateway.Parts(SILENT, 1_000 * KIB, 1_000 * KIB, new BodyMemory(250 * KIB), new ResponseMemory(0));
+    private final Gateway.Parts parts = new Gateway.Parts(
+            SILENT,
+            1_000 * KIB,
+            1_000 * KIB,
+            new BodyMemory(new MemoryAccount(666 * KIB)),
+            new ResponseMemory(new MemoryAccount(0)));
 
     /** A connection on which the end of a request of 100 KiB is missing. */
     private EmbeddedChannel begin() {

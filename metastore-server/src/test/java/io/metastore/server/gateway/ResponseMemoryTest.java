@@ -13,6 +13,7 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
+import io.metastore.server.memory.MemoryAccount;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -56,7 +57,12 @@ class ResponseMemoryTest {
                 .build()
                 .start();
         member = InProcessChannelBuilder.forName(name).directExecutor().build();
-        parts = new Gateway.Parts(member, MIB, MIB, new BodyMemory(MIB), new ResponseMemory(8 * MIB));
+        parts = new Gateway.Parts(
+                member,
+                MIB,
+                MIB,
+                new BodyMemory(new MemoryAccount(MIB)),
+                new ResponseMemory(new MemoryAccount(16 * MIB)));
     }
 
     @AfterEach

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.inprocess.InProcessChannelBuilder;
+import io.metastore.server.memory.MemoryAccount;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
 import java.io.IOException;
@@ -13,8 +14,8 @@ import org.junit.jupiter.api.Test;
 class WebSocketCallsTest {
     private final ManagedChannel nobody =
             InProcessChannelBuilder.forName("nobody").build();
-    private final EmbeddedChannel connection = new EmbeddedChannel(
-            new WebSocketCalls(new Gateway.Parts(nobody, 1, 1, new BodyMemory(0), new ResponseMemory(0))));
+    private final EmbeddedChannel connection = new EmbeddedChannel(new WebSocketCalls(new Gateway.Parts(
+            nobody, 1, 1, new BodyMemory(new MemoryAccount(0)), new ResponseMemory(new MemoryAccount(0)))));
 
     @AfterEach
     void close() {

@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.metastore.server.admission.Admission;
 import io.metastore.server.config.KeepAlive;
 import io.metastore.server.config.Listener;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.RequestSizeLimit;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.transport.ProtocolDetector;
 import io.netty.channel.Channel;
@@ -61,8 +64,7 @@ class GrpcServerTest {
                 "test",
                 1,
                 1 << 20,
-                1 << 20,
-                64 << 20,
+                new Admission(new MemoryAccount(64 << 20), new RequestSizeLimit(1 << 20, 1 << 20)),
                 100,
                 new KeepAlive(Duration.ZERO, Duration.ZERO, Duration.ZERO),
                 false);

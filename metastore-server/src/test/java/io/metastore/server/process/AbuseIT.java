@@ -216,10 +216,7 @@ class AbuseIT {
                 awaitClosed(say(HostileBytes.continuations(1_000)));
             }
         });
-        meanwhile(
-                1_000_000,
-                "open calls on one connection, which is closed",
-                times -> awaitClosed(say(HostileBytes.openCalls(times))));
+        meanwhile(1_000_000, "open calls on one connection", times -> say(HostileBytes.openCalls(times)));
         // A connection that has more than 20,000 of them is closed.
         meanwhile(100_000, "calls that are reset", times -> say(5, HostileBytes.resets(times / 5)));
         meanwhile(

@@ -11,8 +11,8 @@ import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.server.grpc.wire.GrpcErrors;
 import io.metastore.server.grpc.wire.Request;
+import io.metastore.server.memory.RequestSizeLimit;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -34,18 +34,23 @@ public final class CallChecks implements ServerInterceptor {
 
     private final BooleanSupplier learner;
     private final LeaderMonitor leader;
-    private final int maxMessageBytes;
+    private final RequestSizeLimit sizeLimit;
 
     public CallChecks(BooleanSupplier learner, LeaderMonitor leader, int maxMessageBytes) {
+        this(learner, leader, new RequestSizeLimit(maxMessageBytes, maxMessageBytes));
+    }
+
+    public CallChecks(BooleanSupplier learner, LeaderMonitor leader, RequestSizeLimit sizeLimit) {
         this.learner = learner;
         this.leader = leader;
-        this.maxMessageBytes = maxMessageBytes;
+        this.sizeLimit = sizeLimit;
     }
 
     /** Returns the status that rejects an oversized or malformed message, or null if the message is acceptable. */
     public @Nullable Status checkMessage(Request<?> request) {
-        if (request.bytes() > maxMessageBytes) {
-            return GrpcErrors.tooLarge(request.bytes(), maxMessageBytes);
+        Status tooLarge = sizeLimit.check(request.bytes());
+        if (tooLarge != null) {
+            return tooLarge;
         }
         return request.message() == null ? request.why() : null;
     }

@@ -36,6 +36,7 @@ import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.state.CommandAccess;
 import io.metastore.storage.state.TxnChecks;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +73,7 @@ public final class RangeStreamCalls {
 
     /**
      * @param targetBytes the target chunk size; chunks are between half and twice this size
-     * @param budget memory for outbound chunks; a stream fails if its next chunk does not fit
+     * @param budget memory for outbound chunks; a stream waits for it before its first read
      * @param audit null if auditing is disabled
      */
     public RangeStreamCalls(
@@ -143,6 +144,8 @@ public final class RangeStreamCalls {
         /** Bytes taken from the budget. */
         private long held;
 
+        private @Nullable CompletableFuture<Void> turn;
+
         Stream(
                 ServerCall<Request<RangeRequest>, EncodedResponse> call,
                 Metadata metadata,
@@ -197,10 +200,7 @@ public final class RangeStreamCalls {
                         end(GrpcErrors.statusOf(refusal));
                         return;
                     }
-                    synchronized (this) {
-                        started = true;
-                    }
-                    goOn();
+                    awaitMemory();
                 };
                 if (whole.getSerializable()) {
                     start.run();
@@ -235,6 +235,35 @@ public final class RangeStreamCalls {
                 Access.require(new CommandAccess(auth, found, lease -> List.of()).refusal(asked));
                 caller = found;
             }
+        }
+
+        /** Reserves one chunk in the transport and one being read, for the whole stream. */
+        private void awaitMemory() {
+            long bytes = 2L * targetBytes;
+            CompletableFuture<Void> next = budget.reserve(bytes);
+            synchronized (this) {
+                turn = next;
+            }
+            // Memory is released under the locks of other streams, so a waiter resumes on the pool.
+            Executor executor = next.isDone() ? Runnable::run : readers;
+            var unused = next.thenRunAsync(() -> granted(bytes), executor).exceptionally(failure -> {
+                if (!next.isCancelled()) { // the pool's queue is full
+                    budget.give(bytes);
+                    end(EtcdError.TOO_MANY_REQUESTS.status());
+                }
+                return null;
+            });
+        }
+
+        private void granted(long bytes) {
+            synchronized (this) {
+                held = bytes;
+                started = true;
+                if (finished) {
+                    giveBack();
+                }
+            }
+            goOn();
         }
 
         @Override
@@ -343,22 +372,22 @@ public final class RangeStreamCalls {
         }
 
         /**
-         * Reserves memory for the latest chunk, plus the earlier bytes that a ready transport may
-         * still have queued.
+         * Raises the reservation if the latest chunk and the bytes that may still be queued exceed it.
          */
         private void take(long bytes) {
-            giveBack();
-            long waiting = Math.min(sent, targetBytes) + bytes;
+            long queued = Math.min(sent, targetBytes) + bytes;
             sent += bytes;
-            if (waiting >= ResponseBudget.LEAST_BYTES) {
-                if (!budget.take(waiting)) {
-                    throw EtcdError.TOO_MANY_REQUESTS.exception();
-                }
-                held = waiting;
+            if (queued > held) {
+                budget.charge(queued);
+                giveBack();
+                held = queued;
             }
         }
 
         private void giveBack() {
+            if (turn != null) {
+                turn.cancel(false);
+            }
             if (held > 0) {
                 budget.give(held);
                 held = 0;

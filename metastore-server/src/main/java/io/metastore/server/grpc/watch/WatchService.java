@@ -16,6 +16,7 @@ import io.metastore.server.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.replication.LoopContext;
 import io.metastore.storage.watch.WatchHub;
 import java.time.Duration;
@@ -59,6 +60,7 @@ public final class WatchService implements AutoCloseable {
             ScheduledExecutorService timer,
             Duration progressInterval,
             int maxMessageBytes,
+            MemoryAccount memory,
             @Nullable Auditor audit) {}
 
     public WatchService(Parts parts) {

@@ -14,7 +14,12 @@ import io.metastore.server.grpc.wire.GrpcErrors;
 import io.metastore.server.grpc.wire.RepeatedHeader;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseBatch;
+import io.metastore.server.grpc.wire.ResponseBudget;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.replication.LoopContext;
+import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.watch.StreamWatches;
 import io.metastore.storage.watch.WatchGuard;
 import io.metastore.storage.watch.WatchReply;
@@ -50,7 +55,12 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
      */
     private static final Status LOG_IN = Status.UNAVAILABLE.withDescription(EtcdError.USER_EMPTY.text());
 
+    /** A watcher with its group and index entries, without its keys. */
+    private static final int WATCH_BYTES = 400;
+
     private final WatchService.Parts parts;
+    private final MemoryAccount.Share watchMemory;
+    private final EventMemory eventMemory;
     private final CallChecks checks;
     private final ServerCall<Request<WatchRequest>, EncodedResponse> call;
     private final ResponseBatch replies;
@@ -85,6 +95,9 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         this.guard = guard;
         this.audit = audit;
         this.whenClosed = whenClosed;
+        this.watchMemory = parts.memory().share(MemoryUse.WATCHES);
+        this.eventMemory = new EventMemory(
+                new ResponseBudget(parts.memory(), MemoryUse.EVENTS), call, this::onLane, parts.timer(), this::resume);
     }
 
     void open(boolean needsLeader) {
@@ -141,12 +154,15 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
 
     @Override
     public void onReady() {
-        onLane(() -> {
-            if (!closed && watches != null) {
-                watches.drain();
-                readOn();
-            }
-        });
+        onLane(this::resume);
+    }
+
+    private void resume() {
+        if (!closed && watches != null) {
+            eventMemory.releaseIfSent();
+            watches.drain();
+            readOn();
+        }
     }
 
     /**
@@ -233,7 +249,32 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     }
 
     @Override
+    public boolean reserve(long eventBytes) {
+        return eventMemory.reserve(eventBytes);
+    }
+
+    @Override
+    public @Nullable String admitWatch(KeyRange range) {
+        if (watchMemory.tryAcquire(cost(range))) {
+            return null;
+        }
+        watchMemory.refused();
+        return "too many watches for this member's memory; raise --memory-budget";
+    }
+
+    @Override
+    public void releaseWatch(KeyRange range) {
+        watchMemory.release(cost(range));
+    }
+
+    private static long cost(KeyRange range) {
+        Key end = range.end();
+        return (long) WATCH_BYTES + range.start().length() + (end == null ? 0 : end.length());
+    }
+
+    @Override
     public void write(WatchReply reply) {
+        eventMemory.writing(reply);
         if (audit != null) {
             audit.answered(reply);
         }
@@ -252,6 +293,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     @Override
     public void flush() {
         replies.send();
+        eventMemory.flushed();
     }
 
     // ---- closing
@@ -290,6 +332,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         if (watches != null) {
             watches.close();
         }
+        eventMemory.close();
         whenClosed.accept(this);
     }
 }

@@ -10,7 +10,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.raft.RaftException;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
-import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
@@ -57,14 +56,6 @@ public final class GrpcErrors {
         } catch (OutOfMemoryError outsideOfTheHeap) {
             return false;
         }
-    }
-
-    /**
-     * grpc-go's status for an oversized request.
-     */
-    public static Status tooLarge(int bytes, int maxBytes) {
-        return Status.RESOURCE_EXHAUSTED.withDescription(
-                String.format(Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, maxBytes));
     }
 
     /**

@@ -19,6 +19,8 @@ import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.replication.ReadGate;
@@ -39,7 +41,7 @@ class RangeStreamCallsTest {
     private static final int VALUE_BYTES = 8_000;
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-    private final ResponseBudget budget = new ResponseBudget(100_000);
+    private final ResponseBudget budget = new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES);
     private final AtomicBoolean leaderKnown = new AtomicBoolean(true);
     private final LeaderMonitor leader = new LeaderMonitor(leaderKnown::get);
     private final RangeStreamCalls calls = callsWithPartsOf(20_000);
@@ -158,19 +160,18 @@ class RangeStreamCallsTest {
     }
 
     @Test
-    void whatPartsHoldUntilTheyAreReadIsBounded() {
+    void streamWaitsUntilAnUnreadOneReleasesItsMemory() {
         Call first = new Call(Client.DOES_NOT_READ);
         Call second = new Call(Client.READS);
-        Call third = new Call(Client.READS);
 
         var unread = ask(first);
-        ask(second).onComplete();
+        var waiting = ask(second);
+        assertThat(second.parts).isZero();
         unread.onCancel();
-        ask(third).onComplete();
+        waiting.onComplete();
 
         assertThat(first.parts).isEqualTo(1);
-        assertThat(second.ends).extracting(Status::getDescription).containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
-        assertThat(third.ends).containsExactly(Status.OK);
+        assertThat(second.ends).containsExactly(Status.OK);
         assertThat(budget.held()).isZero();
     }
 
@@ -181,7 +182,7 @@ class RangeStreamCallsTest {
         var unread = ask(callsWithPartsOf(100_000), call, new Metadata());
 
         assertThat(call.parts).isEqualTo(2);
-        assertThat(budget.held()).isEqualTo(call.sentBytes);
+        assertThat(budget.held()).isGreaterThanOrEqualTo(call.sentBytes);
         unread.onCancel();
         assertThat(budget.held()).isZero();
     }

@@ -30,6 +30,8 @@ import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.RequestMetrics;
@@ -57,7 +59,7 @@ class ReadCallsTest {
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
     private final Deque<Runnable> readers = new ArrayDeque<>();
-    private final ResponseBudget budget = new ResponseBudget(100_000);
+    private final ResponseBudget budget = new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES);
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> false, new LeaderMonitor(() -> true), 1 << 20),
             budget,

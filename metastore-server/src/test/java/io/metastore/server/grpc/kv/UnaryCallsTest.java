@@ -18,6 +18,8 @@ import io.metastore.server.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseBudget;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.storage.mvcc.ResponseBody;
@@ -38,7 +40,7 @@ class UnaryCallsTest {
     private boolean learner;
     private final UnaryCalls calls = new UnaryCalls(
             new CallChecks(() -> learner, new LeaderMonitor(() -> leaderKnown), 1 << 20),
-            new ResponseBudget(100_000),
+            new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES),
             new CallMetrics(new Metrics(), false),
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
             null);

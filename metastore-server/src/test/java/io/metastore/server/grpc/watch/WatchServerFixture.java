@@ -10,6 +10,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.metastore.server.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.replication.LoopContext;
 import io.metastore.server.transport.GrpcNegotiation;
 import io.metastore.server.transport.ProtocolDetector;
@@ -73,6 +74,7 @@ final class WatchServerFixture implements AutoCloseable {
                 timer,
                 progressInterval,
                 maxMessageBytes,
+                new MemoryAccount(256 << 20),
                 null));
         loops.forEach(loop -> LoopContext.of((EventLoop) loop));
         inProcess = InProcessServerBuilder.forName(name)

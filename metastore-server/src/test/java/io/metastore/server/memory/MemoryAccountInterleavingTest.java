@@ -1,4 +1,4 @@
-package io.metastore.server.grpc.wire;
+package io.metastore.server.memory;
 
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 
 /** No more is taken than there is, in whatever order the steps of two threads come. Public for Lincheck. */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:3")
-public class ResponseBudgetInterleavingTest {
-    private final ResponseBudget budget = new ResponseBudget(5);
+public class MemoryAccountInterleavingTest {
+    private final MemoryAccount.Share share = new MemoryAccount(16).share(MemoryUse.EVENTS);
 
     @Test
     void callsOfTwoThreadsAnswerAsInSomeOrder() {
@@ -19,21 +19,21 @@ public class ResponseBudgetInterleavingTest {
                 .actorsBefore(2)
                 .actorsPerThread(3)
                 .actorsAfter(2)
-                .check(ResponseBudgetInterleavingTest.class);
+                .check(MemoryAccountInterleavingTest.class);
     }
 
     @Operation
     public boolean take(@Param(name = "bytes") int bytes) {
-        return budget.take(bytes);
+        return share.tryAcquire(bytes);
     }
 
     @Operation
     public void give(@Param(name = "bytes") int bytes) {
-        budget.give(bytes);
+        share.release(bytes);
     }
 
     @Operation
     public long held() {
-        return budget.held();
+        return share.held();
     }
 }

@@ -1,0 +1,36 @@
+package io.metastore.server.admission;
+
+import io.metastore.server.memory.MemoryAccount;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** A share of the memory account of which one client address always leaves an eighth to the others. Thread-safe. */
+final class AddressShare {
+    private final MemoryAccount.Share share;
+    private final Map<Object, Long> heldByAddress = new ConcurrentHashMap<>();
+
+    AddressShare(MemoryAccount.Share share) {
+        this.share = share;
+    }
+
+    /** Reserves the bytes, or counts a refusal and returns false. */
+    boolean tryAcquire(Object address, long bytes) {
+        if (add(address, bytes) <= share.limit() - share.limit() / 8 && share.tryAcquire(bytes)) {
+            return true;
+        }
+        add(address, -bytes);
+        share.refused();
+        return false;
+    }
+
+    void release(Object address, long bytes) {
+        add(address, -bytes);
+        share.release(bytes);
+    }
+
+    private long add(Object address, long bytes) {
+        long held = heldByAddress.merge(address, bytes, Long::sum);
+        heldByAddress.remove(address, 0L);
+        return held;
+    }
+}

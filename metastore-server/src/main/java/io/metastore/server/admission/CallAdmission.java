@@ -1,0 +1,255 @@
+package io.metastore.server.admission;
+
+import io.grpc.Status;
+import io.metastore.api.EtcdError;
+import io.metastore.server.memory.MemoryUse;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.netty.handler.codec.http2.Http2RemoteFlowController;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import io.netty.util.AttributeKey;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which frames of one connection reach gRPC. It refuses calls for which there is no memory, and hands large
+ * requests to a {@link CallInput}. The connection itself is always read, so pings, lease renewals and small calls
+ * overtake the requests that wait. Confined to the connection's event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
+final class CallAdmission extends Http2FrameListenerDecorator {
+    static final AttributeKey<CallAdmission> OF_CHANNEL = AttributeKey.valueOf(CallAdmission.class, "instance");
+
+    /** An estimate of a call's state and headers, with a small request or response. */
+    static final int CALL_BYTES = 16 << 10;
+
+    /**
+     * Calls are reserved in groups, so that event loops do not contend for the account. A connection's first group is
+     * free, and so is one more for urgent calls.
+     */
+    static final int GROUP_CALLS = 32;
+
+    private static final long GROUP_BYTES = (long) CALL_BYTES * GROUP_CALLS;
+
+    /** Stream windows bound the buffered input. The connection's window only has to cover the network's latency. */
+    private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
+
+    private static final AsciiString WATCH = AsciiString.cached("/etcdserverpb.Watch/Watch");
+    private static final AsciiString KEEP_ALIVE = AsciiString.cached("/etcdserverpb.Lease/LeaseKeepAlive");
+
+    final Admission shared;
+
+    /** The client's IP address. All Unix domain socket clients count as one. */
+    final Object address;
+
+    private final Http2ConnectionHandler http2;
+    private final Http2Connection connection;
+
+    /** Has no entry for a unary call whose small request arrives in one frame. */
+    private final IntObjectMap<CallInput> inputs = new IntObjectHashMap<>();
+
+    private final IntObjectMap<StallTimer> blockedOutput = new IntObjectHashMap<>();
+    private @Nullable ChannelHandlerContext context;
+    private int allowedCalls = GROUP_CALLS;
+    private int lastStreamId;
+
+    private CallAdmission(Admission shared, Channel channel, Http2ConnectionHandler http2) {
+        super(http2.decoder().frameListener());
+        this.shared = shared;
+        this.address = channel.remoteAddress() instanceof InetSocketAddress inet ? inet.getAddress() : "";
+        this.http2 = http2;
+        this.connection = http2.connection();
+    }
+
+    static void install(Admission shared, Channel channel, Http2ConnectionHandler http2) {
+        CallAdmission calls = new CallAdmission(shared, channel, http2);
+        http2.decoder().frameListener(calls);
+        http2.connection().addListener(new Http2ConnectionAdapter() {
+            @Override
+            public void onStreamClosed(Http2Stream stream) {
+                calls.closed(stream.id());
+            }
+        });
+        channel.attr(OF_CHANNEL).set(calls);
+    }
+
+    /** The decoder calls only this overload. */
+    @Override
+    public void onHeadersRead(
+            ChannelHandlerContext ctx,
+            int streamId,
+            Http2Headers headers,
+            int dependency,
+            short weight,
+            boolean exclusive,
+            int padding,
+            boolean endOfStream)
+            throws Http2Exception {
+        if (context == null) {
+            context = ctx;
+            flowControl().incrementWindowSize(connection.connectionStream(), CONNECTION_WINDOW_BYTES);
+        }
+        if (streamId > lastStreamId) {
+            lastStreamId = streamId;
+            CharSequence path = headers.path();
+            if (WATCH.contentEquals(path) || KEEP_ALIVE.contentEquals(path)) {
+                inputs.put(streamId, new CallInput(this, connection.stream(streamId), true));
+            }
+            if (connection.numActiveStreams() > allowedCalls && !admitMore(String.valueOf(path))) {
+                end(connection.stream(streamId), overloaded(streamId));
+                return;
+            }
+        }
+        listener.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+    }
+
+    private boolean admitMore(String path) {
+        if (connection.numActiveStreams() <= allowedCalls + GROUP_CALLS
+                && path.startsWith("/")
+                && UrgentMethods.contains(path.substring(1))) {
+            return true;
+        }
+        boolean admitted = shared.calls.tryAcquire(address, GROUP_BYTES);
+        if (admitted) {
+            allowedCalls += GROUP_CALLS;
+        }
+        return admitted;
+    }
+
+    @Override
+    public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+            throws Http2Exception {
+        CallInput input = inputs.isEmpty() ? null : inputs.get(streamId);
+        if (input == null) {
+            if (endOfStream && CallInput.isSmallAndUncompressed(data)) {
+                return listener.onDataRead(ctx, streamId, data, padding, true);
+            }
+            input = new CallInput(this, connection.stream(streamId), false);
+            inputs.put(streamId, input);
+        }
+        input.received(data, endOfStream);
+        return padding; // gRPC returns the data bytes to the window as it consumes them
+    }
+
+    @Override
+    public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int increment) throws Http2Exception {
+        blockedOutput.remove(streamId);
+        listener.onWindowUpdateRead(ctx, streamId, increment);
+    }
+
+    /** Also called for each stream when the connection closes. */
+    private void closed(int streamId) {
+        CallInput input = inputs.isEmpty() ? null : inputs.remove(streamId);
+        if (input != null) {
+            input.close();
+        }
+        if (!blockedOutput.isEmpty()) {
+            blockedOutput.remove(streamId);
+        }
+        // With hysteresis, so that a single call does not reserve and release a group each time.
+        while (connection.numActiveStreams() <= allowedCalls - GROUP_CALLS - GROUP_CALLS / 2) {
+            allowedCalls -= GROUP_CALLS;
+            shared.calls.release(address, GROUP_BYTES);
+        }
+    }
+
+    /** Fails the calls whose clients have stopped sending an admitted request. */
+    void checkSenders() {
+        new ArrayList<>(inputs.values()).forEach(CallInput::checkProgress);
+    }
+
+    /** Fails the calls whose clients have stopped reading. */
+    void checkReceivers() throws Http2Exception {
+        Http2RemoteFlowController output = connection.remote().flowController();
+        List<Http2Stream> stalled = new ArrayList<>();
+        connection.forEachActiveStream(stream -> {
+            if (output.hasFlowControlled(stream)
+                    && blockedOutput
+                            .computeIfAbsent(stream.id(), id -> new StallTimer())
+                            .isStalledAt(output.windowSize(stream))) {
+                stalled.add(stream);
+            }
+            return true;
+        });
+        for (Http2Stream stream : stalled) {
+            shared.account
+                    .share(isStreaming(stream.id()) ? MemoryUse.EVENTS : MemoryUse.RESPONSES)
+                    .refused();
+            abort(stream, overloaded(stream.id()));
+        }
+    }
+
+    ChannelHandlerContext context() {
+        return Objects.requireNonNull(context);
+    }
+
+    Http2LocalFlowController flowControl() {
+        return connection.local().flowController();
+    }
+
+    void forward(Http2Stream stream, ByteBuf data, boolean endOfStream) throws Http2Exception {
+        listener.onDataRead(context(), stream.id(), data, 0, endOfStream);
+    }
+
+    /** Handles an error that occurred outside the decoder as the decoder would. */
+    void onError(Http2Exception error) {
+        http2.onError(context(), false, error);
+    }
+
+    private boolean isStreaming(int streamId) {
+        CallInput input = inputs.get(streamId);
+        return input != null && input.isStreaming();
+    }
+
+    /** Clients reopen a watch or keepalive stream only after UNAVAILABLE. */
+    Status overloaded(int streamId) {
+        EtcdError error = EtcdError.TOO_MANY_REQUESTS;
+        return isStreaming(streamId) ? Status.UNAVAILABLE.withDescription(error.text()) : error.status();
+    }
+
+    /** Fails a call that gRPC has started. To gRPC it looks as if the client had canceled it. */
+    void abort(Http2Stream stream, Status status) {
+        try {
+            listener.onRstStreamRead(context(), stream.id(), Http2Error.CANCEL.code());
+            end(stream, status);
+            context().channel().flush();
+        } catch (Http2Exception error) {
+            onError(error);
+        }
+    }
+
+    /** Frees the stream at once. A call that gRPC closes keeps its stream for as long as the client likes. */
+    private void end(Http2Stream stream, Status status) {
+        ChannelHandlerContext ctx = context();
+        Http2Error reset = Http2Error.NO_ERROR;
+        if (stream.isHeadersSent()) {
+            // REFUSED_STREAM maps to UNAVAILABLE, but would let a client repeat a write that was applied.
+            reset = isStreaming(stream.id()) ? Http2Error.REFUSED_STREAM : Http2Error.ENHANCE_YOUR_CALM;
+        } else {
+            Http2Headers trailers = new DefaultHttp2Headers()
+                    .status("200")
+                    .set("content-type", "application/grpc")
+                    .setInt("grpc-status", status.getCode().value())
+                    .set("grpc-message", String.valueOf(status.getDescription()));
+            http2.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, ctx.newPromise());
+        }
+        http2.encoder().writeRstStream(ctx, stream.id(), reset.code(), ctx.newPromise());
+        stream.close();
+    }
+}

@@ -1,0 +1,80 @@
+package io.metastore.server.grpc.auth;
+
+import io.grpc.Status;
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
+import io.metastore.storage.auth.AuthChange;
+import io.metastore.storage.auth.AuthListener;
+import io.metastore.storage.auth.AuthState;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandCodec;
+import io.metastore.storage.state.Outcome;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Charges users and roles, which stay on the heap, to the memory account. A change that adds to them is refused before
+ * it is proposed if it does not fit. Thread-safe.
+ */
+public final class AuthSizeLimit implements AuthListener {
+    /** The objects of a user, a role, a granted role or a permission, without their text. */
+    private static final int ITEM_BYTES = 256;
+
+    /** Text is held in a message, and again as a map key or in merged permissions. */
+    private static final int COPIES = 3;
+
+    /** A password change of this size only replaces one bcrypt hash with another. */
+    private static final int MAX_HASH_CHARS = 128;
+
+    private final MemoryAccount.Share memory;
+    private final Function<Command, CompletableFuture<Outcome>> proposer;
+    private long stateBytes;
+
+    public AuthSizeLimit(MemoryAccount account, Function<Command, CompletableFuture<Outcome>> proposer) {
+        this.memory = account.share(MemoryUse.USERS_AND_ROLES);
+        this.proposer = proposer;
+    }
+
+    @Override
+    public synchronized void published(AuthState state) {
+        long bytes = 0;
+        for (var user : state.users().values()) {
+            bytes += cost(1 + user.getRolesCount(), user.getSerializedSize());
+        }
+        for (var role : state.roles().values()) {
+            bytes += cost(1 + role.getKeyPermissionCount(), role.getSerializedSize());
+        }
+        memory.release(stateBytes - bytes);
+        stateBytes = bytes;
+    }
+
+    /** Proposes a command, unless it would exceed the limit. */
+    public CompletableFuture<Outcome> submit(Command command) {
+        Command plain = command instanceof Command.Asked asked ? asked.command() : command;
+        if (!(plain instanceof Command.ChangeAuth auth && grows(auth.change()))) {
+            return proposer.apply(command);
+        }
+        long bytes = cost(1, CommandCodec.sizeOf(plain));
+        if (!memory.tryAcquire(bytes)) {
+            memory.refused();
+            return CompletableFuture.failedFuture(Status.RESOURCE_EXHAUSTED
+                    .withDescription(
+                            "metastore: no memory for more users, roles or permissions; delete some, or raise --memory-budget")
+                    .asRuntimeException());
+        }
+        return proposer.apply(command).whenComplete((outcome, failure) -> memory.release(bytes));
+    }
+
+    private static boolean grows(AuthChange change) {
+        return change instanceof AuthChange.AddUser
+                || change instanceof AuthChange.AddRole
+                || change instanceof AuthChange.GrantRole
+                || change instanceof AuthChange.GrantPermission
+                || (change instanceof AuthChange.ChangePassword password
+                        && password.request().getHashedPassword().length() > MAX_HASH_CHARS);
+    }
+
+    private static long cost(long items, long encodedBytes) {
+        return ITEM_BYTES * items + COPIES * encodedBytes;
+    }
+}

@@ -1,0 +1,41 @@
+package io.metastore.server.memory;
+
+/** A purpose for which clients make a member hold memory. */
+public enum MemoryUse {
+    CALLS(Kind.RESIDENT, 7),
+    /** Received bytes that no call has consumed yet. */
+    BUFFERED_INPUT(Kind.RESIDENT, 6),
+    WATCHES(Kind.RESIDENT, 6),
+    LEASES(Kind.RESIDENT, 4),
+    TOKENS(Kind.RESIDENT, 1),
+    USERS_AND_ROLES(Kind.RESIDENT, 2),
+    REQUESTS(Kind.INBOUND, 6),
+    LARGE_RESPONSES(Kind.OUTBOUND, 10),
+    RESPONSES(Kind.OUTBOUND, 8),
+    EVENTS(Kind.OUTBOUND, 6);
+
+    /** Uses with a common ceiling. */
+    enum Kind {
+        /** Heap that is held for as long as a client likes, so waiting for it is pointless. */
+        RESIDENT(8),
+        INBOUND(6),
+        /** Direct buffers. The ceiling leaves the rest of them to peers and small calls. */
+        OUTBOUND(10);
+
+        final int sixteenths;
+
+        Kind(int sixteenths) {
+            this.sixteenths = sixteenths;
+        }
+    }
+
+    final Kind kind;
+
+    /** The ceiling, as a part of the account. It keeps one use from starving the others. */
+    final int sixteenths;
+
+    MemoryUse(Kind kind, int sixteenths) {
+        this.kind = kind;
+        this.sixteenths = sixteenths;
+    }
+}

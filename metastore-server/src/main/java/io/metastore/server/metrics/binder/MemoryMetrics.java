@@ -1,0 +1,27 @@
+package io.metastore.server.metrics.binder;
+
+import io.metastore.server.memory.MemoryAccount;
+import io.metastore.server.memory.MemoryUse;
+import io.metastore.server.metrics.Metrics;
+
+/** Exports the memory account. */
+public final class MemoryMetrics {
+    private MemoryMetrics() {}
+
+    public static void bind(Metrics metrics, MemoryAccount account) {
+        metrics.gauge(
+                "metastore_client_memory_capacity_bytes", "Memory that all client uses share.", account::capacity);
+        for (MemoryUse use : MemoryUse.values()) {
+            MemoryAccount.Share share = account.share(use);
+            String[] labels = {"use", share.name()};
+            metrics.gauge("metastore_client_memory_used_bytes", "Memory charged to a use.", share::held, labels);
+            metrics.gauge("metastore_client_memory_limit_bytes", "Ceiling of a use.", share::limit, labels);
+            metrics.gauge("metastore_client_memory_waiting", "Calls that wait for memory.", share::waiting, labels);
+            metrics.counter(
+                    "metastore_client_memory_refusals_total",
+                    "Refusals and evictions for lack of memory.",
+                    share::refusals,
+                    labels);
+        }
+    }
+}

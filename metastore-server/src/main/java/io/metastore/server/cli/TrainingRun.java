@@ -25,16 +25,16 @@ import java.util.stream.Stream;
 
 /**
  * {@code metastore train}: the AOT/CDS training run. Most of its load goes to three members with mutual TLS, which it also
- * restarts; the rest goes to a single plaintext member. The JVM records the loaded classes and the method profiles in the
+ * restarts; the rest goes to a single plaintext member. The JVM records the loaded classes and the compiled methods in the
  * start-up cache, which the launcher uses for later starts.
  */
 final class TrainingRun {
     /** The subcommand name. */
     static final String NAME = "train";
 
-    private static final int ROUNDS_ALONE = 1_500;
-    private static final int ROUNDS_PER_MEMBER = 1_000;
-    private static final int ROUNDS_AFTER_RESTART = 200;
+    private static final int ROUNDS_ALONE = 600;
+    private static final int ROUNDS_PER_MEMBER = 500;
+    private static final int ROUNDS_AFTER_RESTART = 20;
 
     private final Path directory;
     private final Process client;
@@ -175,7 +175,7 @@ final class TrainingRun {
                 .option(Flag.PEER_KEY_FILE, tls.key().toString())
                 .option(Flag.PEER_TRUSTED_CA_FILE, tls.ca().toString())
                 .option(Flag.PEER_CLIENT_CERT_AUTH, "true")
-                .option(Flag.SNAPSHOT_COUNT, "3000")
+                .option(Flag.SNAPSHOT_COUNT, "1500")
                 .build()
                 .start()));
         return members;

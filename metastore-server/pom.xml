@@ -369,8 +369,8 @@
             </configuration>
           </execution>
           <!--
-            The JVM learns nothing of a jar that is signed, and checks the signature at each start: a second of auto-tls. Bouncy
-            Castle needs one only to be a provider of ciphers, which here it is not.
+            The JVM caches no class of a signed jar, and verifies the signature at each start. Bouncy Castle needs one only as
+            a JCA provider, which it is not here. With the service entry, the JDK would load that provider's 700 classes.
           -->
           <execution>
             <id>unsigned</id>
@@ -389,7 +389,7 @@
                       <manifest>
                         <attribute name="Multi-Release" value="true"/>
                       </manifest>
-                      <zipfileset src="${library}" excludes="META-INF/*.SF,META-INF/*.RSA"/>
+                      <zipfileset src="${library}" excludes="META-INF/*.SF,META-INF/*.RSA,META-INF/services/java.security.Provider"/>
                     </jar>
                     <move file="${library}.new" tofile="${library}"/>
                   </sequential>

@@ -3,6 +3,7 @@ package io.metastore.server.auth;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -132,8 +133,7 @@ public final class PemKeys {
         // A trial RSA signature takes tens of milliseconds in a JVM that has just started.
         if (key instanceof RSAPrivateCrtKey rsa
                 && certified instanceof RSAPublicKey expected
-                && rsa.getPrimeP().multiply(rsa.getPrimeQ()).equals(expected.getModulus())
-                && rsa.getPublicExponent().equals(expected.getPublicExponent())) {
+                && isPair(rsa, expected)) {
             return;
         }
         Signature signature = Signature.getInstance(
@@ -151,6 +151,22 @@ public final class PemKeys {
         if (!signature.verify(signed)) {
             throw new InvalidKeySpecException("private key does not match public key");
         }
+    }
+
+    private static boolean isPair(RSAPrivateCrtKey key, RSAPublicKey certified) {
+        BigInteger p = key.getPrimeP();
+        BigInteger q = key.getPrimeQ();
+        BigInteger e = certified.getPublicExponent();
+        return p.multiply(q).equals(certified.getModulus())
+                && key.getModulus().equals(certified.getModulus())
+                && key.getPublicExponent().equals(e)
+                && areInverses(e, key.getPrimeExponentP(), p.subtract(BigInteger.ONE))
+                && areInverses(e, key.getPrimeExponentQ(), q.subtract(BigInteger.ONE))
+                && areInverses(q, key.getCrtCoefficient(), p);
+    }
+
+    private static boolean areInverses(BigInteger a, BigInteger b, BigInteger modulus) {
+        return modulus.signum() > 0 && a.multiply(b).mod(modulus).equals(BigInteger.ONE);
     }
 
     private static KeyFactory factory(JwtAlgorithm algorithm) throws GeneralSecurityException {

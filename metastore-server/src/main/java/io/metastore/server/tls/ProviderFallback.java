@@ -2,13 +2,17 @@ package io.metastore.server.tls;
 
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +29,12 @@ final class ProviderFallback {
     private static final int MAX_HOSTS = 1024;
     private static final int DIGITAL_SIGNATURE = 0;
 
-    private final Set<String> failedHosts = new LinkedHashSet<>();
+    /** Longer than gRPC's maximum backoff, so that another client on the same host cannot use up the retry. */
+    private static final long MIN_FALLBACK_NANOS = TimeUnit.MINUTES.toNanos(3);
+
+    /** The time of each host's failed handshake. */
+    private final Map<String, Long> failedHosts = new LinkedHashMap<>();
+
     private boolean jdkForAll;
 
     static boolean boringSslAccepts(X509Certificate leaf) {
@@ -44,31 +53,38 @@ final class ProviderFallback {
         handler.handshakeFuture().addListener(handshake -> {
             if (fallback) {
                 fallbackCompleted(host, handler, handshake.isSuccess());
-            } else if (handshake.cause() instanceof SSLException) {
+            } else if (mayBeProviderLimit(handshake.cause())) {
                 failed(host);
             }
         });
         return handler;
     }
 
+    /** A timeout, or a rejection by the trust manager, would be the same with the JDK. */
+    private static boolean mayBeProviderLimit(@Nullable Throwable failure) {
+        return failure instanceof SSLException
+                && !(failure instanceof SslHandshakeTimeoutException)
+                && !(failure.getCause() instanceof CertificateException);
+    }
+
     private synchronized boolean usesJdk(String host) {
-        return jdkForAll || failedHosts.contains(host);
+        return jdkForAll || failedHosts.containsKey(host);
     }
 
     private synchronized void failed(String host) {
-        failedHosts.add(host);
+        failedHosts.put(host, System.nanoTime());
         if (failedHosts.size() > MAX_HOSTS) {
-            failedHosts.remove(failedHosts.iterator().next());
+            failedHosts.remove(failedHosts.keySet().iterator().next());
         }
     }
 
     private synchronized void fallbackCompleted(String host, SslHandler handler, boolean succeeded)
             throws SSLPeerUnverifiedException {
-        // After a failure the host stays listed: a client that always fails must not use up another client's retry.
         if (!succeeded || jdkForAll) {
             return;
         }
-        failedHosts.remove(host);
+        failedHosts.computeIfPresent(
+                host, (key, since) -> System.nanoTime() - since < MIN_FALLBACK_NANOS ? since : null);
         X509Certificate leaf = (X509Certificate) handler.engine().getSession().getPeerCertificates()[0];
         if (!boringSslAccepts(leaf)) {
             jdkForAll = true;

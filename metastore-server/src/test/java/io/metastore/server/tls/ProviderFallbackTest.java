@@ -80,7 +80,7 @@ class ProviderFallbackTest {
     }
 
     @Test
-    void untrustedClientIsRejectedByBothProvidersAndDoesNotDisableBoringSsl() throws Exception {
+    void untrustedClientIsRejectedAndDoesNotDisableBoringSsl() throws Exception {
         TlsConfig config = config(ca.issue(), TLS_1_3);
         ServerTls server = ServerTls.load(config, Runnable::run);
         TestCertificate forged = new TestCertificate(null, "secp256r1").ca().withSubjectOf(ca);
@@ -89,18 +89,30 @@ class ProviderFallbackTest {
 
         assertThat(handshake(untrusted, server)).isEqualTo(Outcome.REJECTED);
         assertThat(handshake(untrusted, server)).isEqualTo(Outcome.REJECTED);
-        assertThat(handshake(trusted, server)).isEqualTo(Outcome.JDK);
         assertThat(handshake(trusted, server)).isEqualTo(Outcome.BORINGSSL);
     }
 
     @Test
-    void serverForAnotherHostIsRejectedByBothProviders() throws Exception {
+    void serverForAnotherHostIsRejected() throws Exception {
         PeerClientTls client = PeerClientTls.load(config(ca.issue(), TLS_1_3));
         ServerTls server =
                 ServerTls.load(config(ca.issue().named(AllowedNames.DNS_NAME, "other.test"), TLS_1_3), Runnable::run);
 
         assertThat(handshake(client, server)).isEqualTo(Outcome.REJECTED);
         assertThat(handshake(client, server)).isEqualTo(Outcome.REJECTED);
+    }
+
+    @Test
+    void otherClientsOnTheHostDoNotUseUpTheRetry() throws Exception {
+        TlsConfig config = config(ca.issue(), TLS_1_3);
+        ServerTls server = ServerTls.load(config, Runnable::run);
+        PeerClientTls unusual = PeerClientTls.load(config(ca.issue("secp521r1"), TLS_1_3));
+        PeerClientTls expired = PeerClientTls.load(config(ca.issue().shiftedByDays(-2), TLS_1_3));
+
+        assertThat(handshake(unusual, server)).isEqualTo(Outcome.REJECTED);
+        assertThat(handshake(expired, server)).isEqualTo(Outcome.REJECTED);
+        assertThat(handshake(PeerClientTls.load(config), server)).isEqualTo(Outcome.JDK);
+        assertThat(handshake(unusual, server)).isEqualTo(Outcome.JDK);
     }
 
     private TlsConfig config(TestCertificate leaf, String version) throws Exception {

@@ -12,6 +12,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +46,7 @@ final class Dialer implements AutoCloseable {
         try {
             // Without a service config, gRPC repeats only calls that HTTP/2 proves unprocessed, as after a proxy's
             // GOAWAY.
-            NettyChannelBuilder builder = NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port())
+            NettyChannelBuilder builder = builderFor(endpoint)
                     .disableServiceConfigLookUp()
                     .eventLoopGroup(loop)
                     .channelType(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
@@ -60,6 +61,14 @@ final class Dialer implements AutoCloseable {
         } catch (IllegalArgumentException unusable) {
             throw CallException.unavailable(String.valueOf(unusable.getMessage()), Stage.UNROUTABLE);
         }
+    }
+
+    @SuppressWarnings("deprecation") // the alternative is to register a JVM-wide resolver
+    private static NettyChannelBuilder builderFor(Endpoint endpoint) {
+        return URI.create(endpoint.toString()).getHost() == null
+                ? NettyChannelBuilder.forTarget("host:///")
+                        .nameResolverFactory(new HostLookup.Of(endpoint.host(), endpoint.port()))
+                : NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port());
     }
 
     /** Fails all calls in flight. The event loop must outlive the channels, because it reports those failures. */

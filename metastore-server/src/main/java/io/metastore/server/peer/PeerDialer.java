@@ -1,6 +1,7 @@
 package io.metastore.server.peer;
 
 import io.grpc.netty.NettyChannelBuilder;
+import io.metastore.internal.remote.HostLookup;
 import io.metastore.server.config.HostPort;
 import io.metastore.server.tls.PeerClientTls;
 import io.netty.buffer.ByteBufAllocator;
@@ -102,6 +103,7 @@ public final class PeerDialer {
 
     @SuppressWarnings("deprecation") // the alternative is to register a JVM-wide resolver
     private static NettyChannelBuilder byLookup(HostPort address) {
-        return NettyChannelBuilder.forTarget("host:///").nameResolverFactory(new HostLookup.Of(address));
+        return NettyChannelBuilder.forTarget("host:///")
+                .nameResolverFactory(new HostLookup.Of(address.host(), address.port()));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.NameResolver;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.metastore.internal.remote.HostLookup;
 import io.metastore.server.config.HostPort;
 import java.net.URI;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ class HostLookupTest {
                 .setOffloadExecutor(Runnable::run)
                 .build();
         HostPort host = HostPort.of(URI.create("http://127.0.0.1:2380")).orElseThrow();
-        NameResolver lookup = new HostLookup.Of(host).newNameResolver(URI.create("host:///"), args);
+        NameResolver lookup = new HostLookup.Of(host.host(), host.port()).newNameResolver(URI.create("host:///"), args);
         List<NameResolver.ResolutionResult> results = new ArrayList<>();
 
         lookup.start(new NameResolver.Listener2() {

@@ -1,10 +1,9 @@
-package io.metastore.server.peer;
+package io.metastore.internal.remote;
 
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.Status;
 import io.grpc.StatusOr;
-import io.metastore.server.config.HostPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -16,22 +15,22 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves host names that gRPC rejects as invalid under RFC 2396, such as {@code my_host}. */
-final class HostLookup extends NameResolver {
-    private final HostPort wanted;
+public final class HostLookup extends NameResolver {
+    private final InetSocketAddress wanted;
     private final Executor lookups;
     private @Nullable Listener2 listener;
 
-    private HostLookup(HostPort wanted, Executor lookups) {
+    private HostLookup(InetSocketAddress wanted, Executor lookups) {
         this.wanted = wanted;
         this.lookups = lookups;
     }
 
     /** Creates resolvers for one host, ignoring the target URI. */
-    static final class Of extends Factory {
-        private final HostPort wanted;
+    public static final class Of extends Factory {
+        private final InetSocketAddress wanted;
 
-        Of(HostPort wanted) {
-            this.wanted = wanted;
+        public Of(String host, int port) {
+            this.wanted = InetSocketAddress.createUnresolved(host, port);
         }
 
         @Override
@@ -48,7 +47,7 @@ final class HostLookup extends NameResolver {
     /** Without the port, as a certificate has it. */
     @Override
     public String getServiceAuthority() {
-        return wanted.host();
+        return wanted.getHostString();
     }
 
     @Override
@@ -67,12 +66,12 @@ final class HostLookup extends NameResolver {
 
     private StatusOr<List<EquivalentAddressGroup>> find() {
         try {
-            return StatusOr.fromValue(Arrays.stream(InetAddress.getAllByName(wanted.host()))
-                    .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, wanted.port())))
+            return StatusOr.fromValue(Arrays.stream(InetAddress.getAllByName(wanted.getHostString()))
+                    .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, wanted.getPort())))
                     .toList());
         } catch (UnknownHostException unknown) {
             return StatusOr.fromStatus(Status.UNAVAILABLE
-                    .withDescription("Unable to resolve host " + wanted.host())
+                    .withDescription("Unable to resolve host " + wanted.getHostString())
                     .withCause(unknown));
         }
     }

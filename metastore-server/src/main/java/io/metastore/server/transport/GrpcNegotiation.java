@@ -73,7 +73,9 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
         if (commonName != null) {
             attributes.set(COMMON_NAME, commonName);
         }
-        channel.pipeline().addBefore(context.name(), null, new WriteCoalescingHandler());
+        WriteCoalescingHandler output = new WriteCoalescingHandler();
+        channel.pipeline().addBefore(context.name(), null, output);
+        handler.decoder().frameListener(new BandwidthProbes(handler.decoder().frameListener(), output));
 
         if (offer.http() != null) {
             StreamRouter.install(handler, offer.http());

@@ -32,9 +32,35 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
     /** Whether anything was written since the last flush. */
     private boolean unflushed;
 
+    private long totalBytes;
+    private Runnable beforeFlush = () -> {};
+
+    /** The number of bytes written to this handler so far. */
+    long totalBytes() {
+        return totalBytes;
+    }
+
+    /** Sets a task that may add writes to each flush. */
+    void beforeFlush(Runnable task) {
+        beforeFlush = task;
+    }
+
+    /** Drops the latest write and reports it as sent, if it is still pending and has the expected content. */
+    boolean retractLast(ByteBuf expected) {
+        int last = buffers.size() - 1;
+        if (last < 0 || !buffers.get(last).equals(expected)) {
+            return false;
+        }
+        bytes -= expected.readableBytes();
+        buffers.remove(last).release();
+        promises.remove(last).trySuccess();
+        return true;
+    }
+
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         unflushed = true;
+        totalBytes += message instanceof ByteBuf written ? written.readableBytes() : 0;
         if (!(message instanceof ByteBuf buffer) || (buffer.readableBytes() > MAX_COPIED_BYTES && buffer.isDirect())) {
             passOn(context);
             context.write(message, promise);
@@ -56,6 +82,7 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
     @Override
     public void flush(ChannelHandlerContext context) {
         if (unflushed) {
+            beforeFlush.run();
             unflushed = false;
             passOn(context);
             context.flush();

@@ -107,11 +107,7 @@ public final class LocalGroup implements AutoCloseable {
 
     /** Changes the configuration and waits until that is committed. */
     void change(long leader, Set<Long> voters, Set<Long> learners) throws Exception {
-        CompletableFuture<Void> changed = node(leader).changeMembers(new RaftMembers(voters, learners));
-        while (!changed.isDone()) {
-            add(leader, 1); // jraft notices with an entry that a new voter has caught up
-        }
-        changed.get();
+        node(leader).changeMembers(new RaftMembers(voters, learners)).get();
     }
 
     Map<Long, RaftNode> running() {

@@ -71,8 +71,7 @@ record BackgroundServices(
                 new LeaseKeeper.Settings(config.electionTimeout(), config.leaseCheckpoints())));
         replica.applier().onLeadership(leadership -> keeper.leadershipChanged());
         keeper.start(threads.factory("lease"));
-        LeaderLeases leases = new LeaderLeases(keeper, raft, peers, config.requestTimeout());
-        threads.repeat(LeaderLeases.RETRY_PAUSE, leases::retry);
+        LeaderLeases leases = new LeaderLeases(keeper, raft, peers, config.requestTimeout(), threads.timer());
         return new BackgroundServices(
                 startMembership(config, threads, replica),
                 new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
@@ -85,7 +84,7 @@ record BackgroundServices(
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         Proposer proposer = replica.proposer();
-        MembershipKeeper keeper = new MembershipKeeper(raft, state.members(), proposer::submitNothing);
+        MembershipKeeper keeper = new MembershipKeeper(raft, state.members());
         threads.repeat(MEMBERSHIP_INTERVAL, keeper::tick);
         Membership membership = new Membership(
                 state.members(),

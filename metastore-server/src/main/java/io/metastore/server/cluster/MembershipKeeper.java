@@ -15,36 +15,23 @@ public final class MembershipKeeper {
     /** Raft closes a lag of this size itself while promoting a learner. */
     private static final long CLOSE_ENTRIES = 1000;
 
-    /** Ticks after which an empty entry is proposed to unblock a pending change. */
-    private static final int TICKS_BEFORE_NO_OP = 3;
-
     private final RaftNode raft;
     private final MemberStore members;
-    private final Runnable appendNothing;
-    private CompletableFuture<Void> underWay = CompletableFuture.completedFuture(null);
-    private int ticks;
 
-    /** @param appendNothing proposes a no-op entry */
-    public MembershipKeeper(RaftNode raft, MemberStore members, Runnable appendNothing) {
+    private CompletableFuture<Void> underWay = CompletableFuture.completedFuture(null);
+
+    public MembershipKeeper(RaftNode raft, MemberStore members) {
         this.raft = raft;
         this.members = members;
-        this.appendNothing = appendNothing;
     }
 
     /** Takes the next step, if one is due and none is in flight. Called periodically. */
     public void tick() {
         Leadership leadership = raft.leadership();
-        if (!leadership.ready() || members.members().isEmpty()) {
+        if (!leadership.ready() || members.members().isEmpty() || !underWay.isDone()) {
             return;
         }
-        if (!underWay.isDone()) {
-            // jraft notices that a new voter has caught up when the voter acknowledges an entry. If that was before
-            // jraft started waiting, it would wait for the next write.
-            if (++ticks % TICKS_BEFORE_NO_OP == 0) {
-                appendNothing.run();
-            }
-            return;
-        }
+
         RaftMembers now = raft.members();
         RaftMembers next = ConfChangePlanner.next(
                 leadership.leaderMemberId(), now, members.members(), members.removed(), this::hasCaughtUp);

@@ -10,11 +10,13 @@ import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.peer.PeerException;
 import io.metastore.server.peer.PeerNetwork;
+import io.metastore.server.replication.RetryTimer;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,10 +25,7 @@ import org.jspecify.annotations.Nullable;
  * so requests are retried until they time out (etcd: v3_server.go, LeaseRenew).
  */
 public final class LeaderLeases implements LeaseAuthority {
-    /**
-     * The interval between calls of {@link #retry}.
-     */
-    public static final Duration RETRY_PAUSE = Duration.ofMillis(50);
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
 
     private static final String RENEW = "LeaseRenew";
     private static final String TIME_TO_LIVE = "LeaseTimeToLive";
@@ -37,16 +36,19 @@ public final class LeaderLeases implements LeaseAuthority {
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final Duration timeout;
+    private final RetryTimer retries;
     private final Queue<Question> waiting = new ConcurrentLinkedQueue<>();
 
     /**
      * @param timeout the request timeout
      */
-    public LeaderLeases(LeaseKeeper keeper, RaftNode raft, PeerNetwork peers, Duration timeout) {
+    public LeaderLeases(
+            LeaseKeeper keeper, RaftNode raft, PeerNetwork peers, Duration timeout, ScheduledExecutorService timer) {
         this.keeper = keeper;
         this.raft = raft;
         this.peers = peers;
         this.timeout = timeout;
+        this.retries = new RetryTimer(timer, RETRY_PAUSE, this::retry);
         peers.handle(
                 RENEW,
                 (from, body, reply) -> answer(body, reply, id -> keeper.renew(id)
@@ -87,7 +89,7 @@ public final class LeaderLeases implements LeaseAuthority {
      * Retries all pending requests in one pass, because thousands may be waiting while there is no
      * leader.
      */
-    public void retry() {
+    private void retry() {
         for (int left = waiting.size(); left > 0; left--) {
             Question next = waiting.poll();
             if (next == null) {
@@ -119,7 +121,7 @@ public final class LeaderLeases implements LeaseAuthority {
             return;
         }
         if (!leadership.hasLeader() || leadership.self()) {
-            waiting.add(question);
+            retryLater(question);
             return;
         }
         byte[] query = LeaseQuery.newBuilder().setId(question.id()).build().toByteArray();
@@ -131,9 +133,14 @@ public final class LeaderLeases implements LeaseAuthority {
                     } else if (known != null && !isOfLeadership(known)) {
                         answer.completeExceptionally(known.exception());
                     } else {
-                        waiting.add(question);
+                        retryLater(question);
                     }
                 });
+    }
+
+    private void retryLater(Question question) {
+        waiting.add(question);
+        retries.arm();
     }
 
     private static void complete(byte[] body, CompletableFuture<LeaseTimes> answer) {

@@ -73,6 +73,19 @@ class ArchitectureTest {
             .resideInAPackage("com.alipay.sofa.jraft..");
 
     @ArchTest
+    static final ArchRule onlyWorkaroundsReachIntoJraft = noClasses()
+            .that()
+            .resideInAPackage("io.metastore.raft..")
+            .and()
+            .resideOutsideOfPackage("io.metastore.raft.internal.workaround")
+            .should()
+            .dependOnClassesThat()
+            .haveSimpleName("NodeImpl")
+            .orShould()
+            .dependOnClassesThat()
+            .resideInAPackage("java.lang.reflect");
+
+    @ArchTest
     static final ArchRule onlyTheEngineSpeaksRocksDb = noClasses()
             .that()
             .resideOutsideOfPackages("io.metastore.storage.engine..", "io.metastore.raft..")

@@ -1,10 +1,13 @@
 package io.metastore.raft.internal.workaround;
 
+import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
@@ -16,6 +19,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.google.protobuf.Message;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.locks.Lock;
@@ -156,6 +160,19 @@ public final class PatchedNode extends NodeImpl {
             return internals.configuration();
         } finally {
             readLock.unlock();
+        }
+    }
+
+    /**
+     * jraft notices that a new voter has caught up only when it acknowledges an entry. If it did so before jraft began to
+     * wait, the change would wait for the next write.
+     */
+    @Override
+    public void changePeers(Configuration next, Closure done) {
+        boolean addsVoter = !getCurrentConf().getPeers().containsAll(next.getPeers());
+        super.changePeers(next, done);
+        if (addsVoter && isLeader()) {
+            apply(new Task(ByteBuffer.allocate(0), status -> {}));
         }
     }
 

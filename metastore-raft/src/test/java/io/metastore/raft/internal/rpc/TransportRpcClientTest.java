@@ -6,6 +6,8 @@ import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.google.protobuf.ByteString;
@@ -138,7 +140,7 @@ class TransportRpcClientTest {
                 .setCommittedIndex(committed);
     }
 
-    private PeerTransport.Reply call(boolean ownThreads, Message request) {
+    private TransportRpcClient client(boolean ownThreads) {
         TransportRpcClient client = new TransportRpcClient();
         client.init(new MemberNodeOptions(
                 LEADER,
@@ -148,6 +150,10 @@ class TransportRpcClientTest {
                 new InstallSnapshotBackoff(timer, () -> {}),
                 new SnapshotRefresh(() -> false, null, System::nanoTime),
                 CommitIndexBroadcaster.of(new PatchedNode("local", PeerIds.of(LEADER)))));
+        return client;
+    }
+
+    private PeerTransport.Reply call(boolean ownThreads, Message request) {
         InvokeCallback callback = new InvokeCallback() {
             @Override
             public void complete(Object result, Throwable failure) {
@@ -159,7 +165,7 @@ class TransportRpcClientTest {
                 return handedOver::add;
             }
         };
-        client.invokeAsync(PeerIds.of(FOLLOWER).getEndpoint(), request, null, callback, 1000);
+        client(ownThreads).invokeAsync(PeerIds.of(FOLLOWER).getEndpoint(), request, null, callback, 1000);
         return calls.remove();
     }
 
@@ -195,5 +201,14 @@ class TransportRpcClientTest {
         call(true, after(5, 5).setData(ByteString.EMPTY).build()); // looks which entries the other has
         call(true, TimeoutNowRequest.getDefaultInstance());
         assertThat(callsWithEntries).isEqualTo(3);
+    }
+
+    @Test
+    void pingUnderTheNodeLockNeedsNoRoundTrip() throws Exception {
+        Object response =
+                client(true).invokeSync(PeerIds.of(FOLLOWER).getEndpoint(), PingRequest.getDefaultInstance(), 1000);
+
+        assertThat(((ErrorResponse) response).getErrorCode()).isZero();
+        assertThat(calls).isEmpty();
     }
 }

@@ -17,6 +17,8 @@ enum FaultKind {
     LEADER_HEARS_NOTHING,
     /** Nobody can connect to the leader, as behind a firewall. The connections that it makes work, both ways. */
     LEADER_NOT_CALLED,
+    /** The leader's peer connections are reset and refused as if it had exited, but clients still reach it. */
+    LEADER_SEEMS_DEAD,
     FOLLOWER_NOT_HEARD,
     FOLLOWER_HEARS_NOTHING,
     /** The leader and one follower do not reach each other; the other follower reaches both. */

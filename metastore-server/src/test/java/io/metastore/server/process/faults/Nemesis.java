@@ -88,6 +88,7 @@ final class Nemesis {
             case LEADER_NOT_HEARD -> links.partition(step, network.outOf(leader), leader);
             case LEADER_HEARS_NOTHING -> links.partition(step, network.into(leader), leader);
             case LEADER_NOT_CALLED -> links.shutOut(step, leader);
+            case LEADER_SEEMS_DEAD -> links.feignExit(step, leader);
             case FOLLOWER_NOT_HEARD -> links.partition(step, network.outOf(follower), follower);
             case FOLLOWER_HEARS_NOTHING -> links.partition(step, network.into(follower), follower);
             case LEADER_AND_FOLLOWER_APART ->

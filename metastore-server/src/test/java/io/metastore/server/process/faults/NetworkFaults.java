@@ -70,6 +70,23 @@ final class NetworkFaults {
         return healed(step, effect);
     }
 
+    /** The followers elect a successor early, while the old leader still considers itself the leader. */
+    String feignExit(FaultStep step, int leader) {
+        long before = earlyPreVotes();
+        network.set(network.around(Set.of(leader)), Link.State.CUT, Duration.ZERO);
+        String effect = scene.awaitOtherLeader(step, leader) + askCutOff(step, leader);
+        scene.last(step, Set.of(leader));
+        network.heal();
+        return healed(step, "%d early pre-votes, %s".formatted(earlyPreVotes() - before, effect));
+    }
+
+    private long earlyPreVotes() {
+        return scene.everyone().stream()
+                .flatMap(member -> scene.member(member).log().lines())
+                .filter(line -> line.contains("the leader refuses connections"))
+                .count();
+    }
+
     String slow(FaultStep step, Collection<Link> links) {
         return healed(step, whileSlow(step, links, () -> {
             scene.last(step, Set.of());

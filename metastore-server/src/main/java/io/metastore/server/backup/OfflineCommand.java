@@ -7,11 +7,9 @@ import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
-import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
-import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -105,7 +103,7 @@ public final class OfflineCommand {
         }
         try (DataDirectory data = DataDirectory.open(dataDir)) {
             Identity.read(data); // rejects an unsupported format
-            try (KvEngine engine = RocksEngine.open(data.state(), EngineConfig.DEFAULT)) {
+            try (KvEngine engine = RocksEngine.open(data.state(), OfflineBudget.engine())) {
                 withState(engine, action);
                 engine.flush();
             }
@@ -116,7 +114,7 @@ public final class OfflineCommand {
             throws IOException {
         Path scratch = Files.createTempDirectory("metastore-hashkv-");
         try (BoltFile file = BoltFile.open(snapshot);
-                KvEngine engine = RocksEngine.open(scratch.resolve("state"), EngineConfig.DEFAULT)) {
+                KvEngine engine = RocksEngine.open(scratch.resolve("state"), OfflineBudget.engine())) {
             progress.begin("reading", file.totalBytes());
             StateMachine.restore(engine, file, List.of(), 0, 1, 1, progress::at);
             progress.end();
@@ -128,7 +126,7 @@ public final class OfflineCommand {
 
     private static void withState(KvEngine engine, Consumer<StateMachine> action) {
         try (StateMachine state = StateMachine.open(
-                engine, MvccConfig.forHeap(Runtime.getRuntime().maxMemory()))) {
+                engine, OfflineBudget.store())) {
             action.accept(state);
         }
     }

@@ -57,7 +57,8 @@ final class Replay implements AutoCloseable {
             }
         }
         state = StateMachine.open(engine, OfflineBudget.store().withCompaction(COMPACTION_BATCH, Duration.ZERO));
-        state.store().compactor().start();
+        state.limitResponses(0);
+state.store().compactor().start();
     }
 
     StateMachine state() {

@@ -37,7 +37,7 @@ final class BackedUpStore implements AutoCloseable {
 
     final AtomicLong millis =
             new AtomicLong(Instant.parse("2026-01-01T00:00:00Z").toEpochMilli());
-    final KvEngine engine = new MemoryEngine();
+    final KvEngine engine;
     final StateMachine state;
     final MemberDirectory directory;
     private final BackupConfig config;
@@ -53,10 +53,16 @@ final class BackedUpStore implements AutoCloseable {
     }
 
     private BackedUpStore(long history, Path root, Path data) throws IOException {
-        this(history, root, data, null);
-    }
+        this(history, root, data, new MemoryEngine(), null);
+}
 
-    private BackedUpStore(long history, Path root, Path data, BoltFile snapshot) throws IOException {
+/** Does not start the backup. */
+BackedUpStore(Path root, Path scratch, KvEngine engine) throws IOException {
+this(1, root, Files.createTempDirectory(scratch, "data"), engine, null);
+}
+
+    private BackedUpStore(long history, Path root, Path data, KvEngine engine, BoltFile snapshot) throws IOException {
+this.engine = engine;
         if (snapshot != null) {
             StateMachine.restore(engine, snapshot, List.of(), 0, 1, 1, bytes -> {});
         }
@@ -95,7 +101,7 @@ final class BackedUpStore implements AutoCloseable {
         long now = millis.get() + 60_000;
         try (BoltFile file = snapshot == null ? null : BoltFile.open(snapshot)) {
             BackedUpStore next = new BackedUpStore(
-                    history, config.directory(), Files.createTempDirectory(data.getParent(), "data"), file);
+                    history, config.directory(), Files.createTempDirectory(data.getParent(), "data"), new MemoryEngine(), file);
             if (file != null) {
                 Origin.of(file, now).toMarker().write(Origin.fileIn(next.data));
             }

@@ -42,6 +42,11 @@ public interface ReplicatedStateMachine {
      */
     default void prepareSave() {}
 
+    /** The free disk space that {@link #save} needs. With less, the snapshot fails and the member continues. */
+    default long saveBytes() {
+        return 0;
+    }
+
     /**
      * Whether a saved file of this name keeps its content from one snapshot to the next, so that a follower which has it
      * need not download it again. Called on any thread.

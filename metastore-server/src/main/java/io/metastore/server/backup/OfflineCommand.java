@@ -125,8 +125,7 @@ public final class OfflineCommand {
     }
 
     private static void withState(KvEngine engine, Consumer<StateMachine> action) {
-        try (StateMachine state = StateMachine.open(
-                engine, OfflineBudget.store())) {
+        try (StateMachine state = StateMachine.open(engine, OfflineBudget.store())) {
             action.accept(state);
         }
     }

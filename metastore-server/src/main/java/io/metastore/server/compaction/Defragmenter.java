@@ -37,7 +37,7 @@ public final class Defragmenter implements SpaceReclaimer.Store {
     /**
      * Frees as much space as possible, and resets the size that counts against the quota.
      *
-     * @throws DiskSpaceException if only the quota, the old snapshot and the log could be freed
+     * @throws DiskSpaceException if the files could not be rewritten; the quota is still freed
      */
     public void defragment() throws IOException, InterruptedException {
         raft.truncateLog(); // rewriting files needs free space
@@ -45,7 +45,12 @@ public final class Defragmenter implements SpaceReclaimer.Store {
         try {
             state.defragment();
         } catch (DiskSpaceException full) {
-            freeRaftFiles();
+            try {
+                freeRaftFiles();
+            } catch (IOException noSnapshot) {
+                full.addSuppressed(noSnapshot);
+                throw full;
+            }
             state.defragment();
         }
         freeRaftFiles();

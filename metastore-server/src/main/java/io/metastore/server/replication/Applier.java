@@ -236,7 +236,14 @@ public final class Applier implements ReplicatedStateMachine {
 
     @Override
     public void prepareSave() {
-        state.prepareSave();
+        if (state.hasSpaceToFlush()) {
+            state.prepareSave();
+        }
+    }
+
+    @Override
+    public long saveBytes() {
+        return state.saveBytes();
     }
 
     @Override

@@ -40,6 +40,16 @@ public interface KvEngine extends EngineReader, AutoCloseable {
     /** Writes a consistent and complete copy into a directory that does not exist yet, sharing files where possible. */
     void checkpoint(Path directory);
 
+    /** The free disk space that {@link #checkpoint} needs. It includes the space for a flush. */
+    default long checkpointBytes() {
+        return 2 * bytesUsed();
+    }
+
+    /** A flush that fills the disk makes all later writes fail, so an optional one must check this first. */
+    default boolean hasSpaceToFlush() {
+        return true;
+    }
+
     /**
      * Replaces all content by that of a checkpoint. Waits for in-flight reads; later ones see the
      * new content.

@@ -28,6 +28,9 @@ import org.rocksdb.WriteBatch;
  * <p>Every call enters the guard, because using RocksDB after close crashes the process.
  */
 public final class RocksEngine implements KvEngine {
+    /** For table metadata, the manifest and writes in flight. */
+    private static final long FLUSH_MARGIN_BYTES = 2 << 20;
+
     private static final Duration PATIENCE_WITH_USERS = Duration.ofSeconds(30);
 
     private final Path directory;
@@ -188,6 +191,27 @@ public final class RocksEngine implements KvEngine {
     }
 
     @Override
+    public long checkpointBytes() {
+        guard.enter();
+        try {
+            return flushBytes();
+        } catch (RocksDBException failure) {
+            throw failed("size estimate", failure);
+        } finally {
+            guard.exit();
+        }
+    }
+
+    @Override
+    public boolean hasSpaceToFlush() {
+        return checkpointBytes() <= directory.toFile().getUsableSpace();
+    }
+
+    private long flushBytes() throws RocksDBException {
+        return database.db.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables") + FLUSH_MARGIN_BYTES;
+    }
+
+    @Override
     public void restore(Path checkpoint) {
         cancelCompactions();
         Replacement replacement = Replacement.prepare(directory, checkpoint);
@@ -265,7 +289,7 @@ public final class RocksEngine implements KvEngine {
                     String.format(Locale.ROOT, "close: %d readers of the state did not finish", guard.users()));
         }
         try {
-            if (abandoned) {
+            if (abandoned || flushBytes() > directory.toFile().getUsableSpace()) {
                 database.db.setDBOptions(MutableDBOptions.builder()
                         .setAvoidFlushDuringShutdown(true)
                         .build());

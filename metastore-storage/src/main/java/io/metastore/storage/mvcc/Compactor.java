@@ -205,7 +205,9 @@ public final class Compactor implements AutoCloseable {
     /** Only speed depends on it, so a disk that is full for a moment must not end compacting. */
     private void flush() {
         try {
-            store.engine().flush();
+            if (store.engine().hasSpaceToFlush()) {
+                store.engine().flush();
+            }
         } catch (EngineException failure) {
             LOG.warn("erased records stay in the engine until its next flush", failure);
         }

@@ -163,6 +163,16 @@ public final class StateMachine implements AutoCloseable {
         engine.flush();
     }
 
+    /** Whether the disk has space for {@link #prepareSave}. */
+    public boolean hasSpaceToFlush() {
+        return engine.hasSpaceToFlush();
+    }
+
+    /** The free disk space that {@link #saveTo} needs. */
+    public long saveBytes() {
+        return engine.checkpointBytes();
+    }
+
     /** Writes a consistent copy of the state into a directory that does not exist yet; fast, sharing files where it can. */
     public void saveTo(Path directory) {
         requireNoOpenBatch();
@@ -258,7 +268,8 @@ public final class StateMachine implements AutoCloseable {
         try {
             store.defragment();
             // The margin is smaller than in compactFiles, because this is how an operator recovers from a full disk.
-            requireFreeSpace(Math.min(2 * dbSizeInUse(), engine.compactionBytes()) * 5 / 4);
+            long flushBytes = engine.checkpointBytes();
+            requireFreeSpace(flushBytes + Math.min(2 * dbSizeInUse(), engine.compactionBytes() + flushBytes) * 5 / 4);
             engine.compact();
         } finally {
             defragmentations.decrementAndGet();

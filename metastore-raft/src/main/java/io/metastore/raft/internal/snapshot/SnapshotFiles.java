@@ -123,6 +123,18 @@ public final class SnapshotFiles {
                 machine.appliedEmpty(index, meta.getLastIncludedTerm());
             }
             Path snapshot = Path.of(writer.getPath());
+            long neededBytes = machine.saveBytes();
+            long freeBytes = snapshot.toFile().getUsableSpace();
+            if (freeBytes < neededBytes) {
+                log.warn("not enough disk space for a snapshot neededBytes={} freeBytes={}", neededBytes, freeBytes);
+                // jraft treats only EIO as fatal.
+                done.run(new Status(
+                        RaftError.EAGAIN,
+                        "it needs %s bytes of free disk space, but %s are free",
+                        neededBytes,
+                        freeBytes));
+                return;
+            }
             Path state = Files.createDirectories(snapshot.resolve(STATE));
             SnapshotWork work = machine.save(state);
             executor.execute(() -> {

@@ -58,7 +58,7 @@ final class Replay implements AutoCloseable {
         }
         state = StateMachine.open(engine, OfflineBudget.store().withCompaction(COMPACTION_BATCH, Duration.ZERO));
         state.limitResponses(0);
-state.store().compactor().start();
+        state.store().compactor().start();
     }
 
     StateMachine state() {

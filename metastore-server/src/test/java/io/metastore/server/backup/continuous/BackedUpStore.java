@@ -54,15 +54,15 @@ final class BackedUpStore implements AutoCloseable {
 
     private BackedUpStore(long history, Path root, Path data) throws IOException {
         this(history, root, data, new MemoryEngine(), null);
-}
+    }
 
-/** Does not start the backup. */
-BackedUpStore(Path root, Path scratch, KvEngine engine) throws IOException {
-this(1, root, Files.createTempDirectory(scratch, "data"), engine, null);
-}
+    /** Does not start the backup. */
+    BackedUpStore(Path root, Path scratch, KvEngine engine) throws IOException {
+        this(1, root, Files.createTempDirectory(scratch, "data"), engine, null);
+    }
 
     private BackedUpStore(long history, Path root, Path data, KvEngine engine, BoltFile snapshot) throws IOException {
-this.engine = engine;
+        this.engine = engine;
         if (snapshot != null) {
             StateMachine.restore(engine, snapshot, List.of(), 0, 1, 1, bytes -> {});
         }
@@ -101,7 +101,11 @@ this.engine = engine;
         long now = millis.get() + 60_000;
         try (BoltFile file = snapshot == null ? null : BoltFile.open(snapshot)) {
             BackedUpStore next = new BackedUpStore(
-                    history, config.directory(), Files.createTempDirectory(data.getParent(), "data"), new MemoryEngine(), file);
+                    history,
+                    config.directory(),
+                    Files.createTempDirectory(data.getParent(), "data"),
+                    new MemoryEngine(),
+                    file);
             if (file != null) {
                 Origin.of(file, now).toMarker().write(Origin.fileIn(next.data));
             }

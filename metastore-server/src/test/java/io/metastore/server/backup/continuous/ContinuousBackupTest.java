@@ -563,19 +563,27 @@ class ContinuousBackupTest {
     }
 
     @Test
-void snapshotDuringALargeRevisionHasNoPartOfIt() throws IOException {
-store.stopBackup();
-for (int i = 0; i < 2000; i++) {
-store.apply(put("k".repeat(10_000) + i, 0));
-}
-long bytes = store.engine.bytesUsed();
-store.state.apply(new Command.DeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setRangeEnd(ByteString.copyFromUtf8("l")).build()), store.state.appliedIndex() + 1, 1);
-assertThat(store.engine.bytesUsed()).as("the engine has part of the revision").isNotEqualTo(bytes);
+    void snapshotDuringALargeRevisionHasNoPartOfIt() throws IOException {
+        store.stopBackup();
+        for (int i = 0; i < 2000; i++) {
+            store.apply(put("k".repeat(10_000) + i, 0));
+        }
+        long bytes = store.engine.bytesUsed();
+        store.state.apply(
+                new Command.DeleteRange(DeleteRangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k"))
+                        .setRangeEnd(ByteString.copyFromUtf8("l"))
+                        .build()),
+                store.state.appliedIndex() + 1,
+                1);
+        assertThat(store.engine.bytesUsed())
+                .as("the engine has part of the revision")
+                .isNotEqualTo(bytes);
 
-assertThat(describe(store.snapshot())).startsWith("revision 2001, 2000 keys");
-}
+        assertThat(describe(store.snapshot())).startsWith("revision 2001, 2000 keys");
+    }
 
-@Test
+    @Test
     void leavesFreeSpaceOnTheMembersDisk() throws IOException {
         MemberDirectory directory = new MemberDirectory(Location.of(root), "m", scratch, SpaceGuard.of(scratch));
         directory.createChain(Instant.EPOCH);
@@ -652,10 +660,10 @@ assertThat(describe(store.snapshot())).startsWith("revision 2001, 2000 keys");
         Path file = scratch.resolve("export.db");
         new Export(new BackupReader(List.of(Location.of(root)), timeline, Progress.none(), warning -> {}), target)
                 .to(file);
-return describe(file);
-}
+        return describe(file);
+    }
 
-private static String describe(Path file) throws IOException {
+    private static String describe(Path file) throws IOException {
         try (KvEngine engine = new MemoryEngine();
                 BoltFile snapshot = BoltFile.open(file)) {
             StateMachine.restore(engine, snapshot, List.of(), 0, 1, 1, bytes -> {});

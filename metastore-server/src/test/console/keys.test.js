@@ -28,7 +28,7 @@ test("the tree loads lazily, pages and works by keyboard", async (t) => {
   await expectText(page, "Show more");
   await expectText(page, "120 keys");
   assert.equal(await page.getByRole("treeitem", { level: 2 }).count(), 101);
-  for (const key of ["Tab", "Tab", "Tab", "Tab", "End", "Enter"]) await page.keyboard.press(key);
+  for (const key of ["Tab", "Tab", "Tab", "Tab", "Tab", "End", "Enter"]) await page.keyboard.press(key);
   await page.getByTitle("/jobs/219").waitFor();
   assert.equal(await page.getByRole("treeitem", { level: 2 }).count(), 120);
   for (const key of ["ArrowDown", "Enter", "ArrowLeft", "ArrowLeft"]) await page.keyboard.press(key);
@@ -162,4 +162,33 @@ test("a page of another origin cannot write through the console or the gateway",
   assert.equal(await send("/console/v3/kv/txn", { headers: { "X-MetaStore-Console": "1" } }), "blocked");
   await send("/v3/kv/txn", { mode: "no-cors" });
   assert.equal(await member.get("cross-site"), undefined);
+});
+
+test("a search pauses after a batch of matches, and can be stopped and continued", async (t) => {
+  await member.putAll(
+    Array.from({ length: 110 }, (_, i) => `/fleet/${100 + i}/Heartbeat`),
+    "alive",
+  );
+  await member.putAll(["/fleet/config", "/other/heartbeat"]);
+  const page = await open(t, member, "keys");
+  await fill(page, "Prefix", "/fleet/");
+  await fill(page, "Search", "heartB");
+  await page.keyboard.press("Enter");
+  await expectText(page, "Paused: 100 found in 100 keys");
+  await click(page, "/fleet/103/Heartbeat");
+  await expectText(page, "Created at revision");
+  await screenshot(page, "search");
+
+  let release;
+  const stopped = new Promise((resolve) => (release = resolve));
+  await page.route("**/api/search", (route) => stopped.then(() => route.continue()));
+  await click(page, "Continue");
+  await click(page, "Stop");
+  const lateResponse = page.waitForEvent("requestfinished");
+  release();
+  await lateResponse;
+  await expectText(page, "Paused: 100 found");
+  await click(page, "Continue");
+  await expectText(page, "Done: 110 found in 111 keys");
+  assert.equal(await page.getByRole("listitem").count(), 110);
 });

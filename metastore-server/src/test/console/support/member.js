@@ -13,9 +13,9 @@ const LAUNCHER = join(import.meta.dirname, "../../../../target/metastore/bin/met
 export const base64 = (data) => Buffer.from(data).toString("base64");
 
 // Below the ephemeral range, where an outgoing connection could take a port before the member binds it.
-let nextPort = 12000 + (process.pid % 800) * 10;
+let nextPort = Number(process.env.CONSOLE_TEST_PORT ?? 12000 + (process.pid % 800) * 10);
 
-async function freePort() {
+export async function freePort() {
   for (;;) {
     const port = nextPort++;
     const server = createServer().listen(port, "127.0.0.1");

@@ -204,8 +204,12 @@ final class ClientServerFactory {
                 threads.pool("peer-status", 1, CONSOLE_QUEUE));
         if (config.http().console()) {
             Console.Sources sources = new Console.Sources(replica, peerStatus, background.leases(), scrapes, traffic);
-            http = http.with(
-                    new Console(sources, callers.access(), gateway, threads.pool("console", 2, CONSOLE_QUEUE)));
+            http = http.with(new Console(
+                    sources,
+                    callers.access(),
+                    gateway,
+                    threads.pool("console", 2, CONSOLE_QUEUE),
+                    config.http().consoleReadOnly()));
         }
         GrpcServer.Front front =
                 new GrpcServer.Front(listeners.tls(), http, HttpEndpoint.ofMetrics(health, scrapes::text));

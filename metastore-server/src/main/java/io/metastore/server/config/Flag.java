@@ -105,7 +105,7 @@ public enum Flag {
             DURATION,
             "grpc-keepalive-min-time",
             "5s",
-            "Minimum interval between client pings. Clients that ping more often are disconnected."),
+            "Minimum interval between client pings without TLS. Clients that ping more often are disconnected."),
     GRPC_KEEPALIVE_INTERVAL(
             MEMBER,
             DURATION,
@@ -319,7 +319,12 @@ public enum Flag {
             SECURITY, UINT, "self-signed-cert-validity", "1", "Validity of self-signed certificates in years."),
     PEER_CRL_FILE(SECURITY, TEXT, "peer-crl-file", "", "Path to the peer certificate revocation list."),
     CIPHER_SUITES(SECURITY, LIST, "cipher-suites", "", "Comma-separated list of allowed TLS cipher suites."),
-    CORS(SECURITY, LIST, "cors", "*", "Comma-separated list of allowed CORS origins."),
+    CORS(
+            SECURITY,
+            LIST,
+            "cors",
+            "*",
+            "Comma-separated list of allowed CORS origins. With the console, none unless set explicitly."),
     HOST_WHITELIST(SECURITY, LIST, "host-whitelist", "*", "Allowed Host headers for HTTP requests without TLS."),
     TLS_MIN_VERSION(SECURITY, TEXT, "tls-min-version", "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3."),
     TLS_MAX_VERSION(SECURITY, TEXT, "tls-max-version", "", "Maximum TLS version: TLS1.2 or TLS1.3 (default)."),
@@ -521,6 +526,7 @@ public enum Flag {
             "20",
             "Failed logins per address or user before attempts are limited to one per second; 0 is unlimited."),
     ENABLE_CONSOLE(METASTORE, BOOL, "enable-console", "false", "Serve the web console at /console/ on client ports."),
+    CONSOLE_READ_ONLY(METASTORE, BOOL, "console-read-only", "false", "Refuse all writes through the web console."),
     TRAFFIC_SAMPLING(
             METASTORE,
             UINT,

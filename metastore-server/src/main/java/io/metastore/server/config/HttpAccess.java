@@ -10,11 +10,18 @@ import java.util.Set;
  * @param hostWhitelist allowed Host headers without TLS; empty or an asterisk allows all
  * @param gateway whether the JSON gateway is enabled
  * @param console whether the web console is enabled
+ * @param consoleReadOnly whether the console refuses writes
  */
-public record HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway, boolean console) {
+public record HttpAccess(
+        Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway, boolean console, boolean consoleReadOnly) {
     public HttpAccess {
         corsOrigins = Set.copyOf(corsOrigins);
         hostWhitelist = Set.copyOf(hostWhitelist);
+    }
+
+    /** Lets the console write. */
+    public HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boolean gateway, boolean console) {
+        this(corsOrigins, hostWhitelist, gateway, console, false);
     }
 
     /** Leaves the console disabled. */
@@ -28,7 +35,11 @@ public record HttpAccess(Set<String> corsOrigins, Set<String> hostWhitelist, boo
         // The console puts client certificates into browsers, where any page could use them under the default of "*".
         String origins = console && !options.isSet(Flag.CORS) ? "" : options.get(Flag.CORS);
         return new HttpAccess(
-                names(origins), names(options.get(Flag.HOST_WHITELIST)), typed.bool(Flag.ENABLE_GRPC_GATEWAY), console);
+                names(origins),
+                names(options.get(Flag.HOST_WHITELIST)),
+                typed.bool(Flag.ENABLE_GRPC_GATEWAY),
+                console,
+                typed.bool(Flag.CONSOLE_READ_ONLY));
     }
 
     private static Set<String> names(String list) {

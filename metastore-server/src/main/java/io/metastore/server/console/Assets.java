@@ -14,8 +14,17 @@ import java.util.regex.Pattern;
 /** Serves the static files. They are looked up relative to this class, so they follow it when a jar is relocated. */
 final class Assets {
     private static final Pattern PATH = Pattern.compile("(?:/[a-z-]+){1,2}\\.([a-z]+)");
-    private static final Map<String, String> CONTENT_TYPES =
-            Map.of("html", "text/html", "css", "text/css", "js", "text/javascript", "svg", "image/svg+xml");
+    private static final Map<String, String> CONTENT_TYPES = Map.of(
+            "html",
+            "text/html",
+            "css",
+            "text/css",
+            "js",
+            "text/javascript",
+            "json",
+            "application/json",
+            "svg",
+            "image/svg+xml");
 
     private final Executor executor;
 
@@ -30,7 +39,7 @@ final class Assets {
     private static FullHttpResponse read(String path) {
         Matcher name = PATH.matcher(path);
         String type = name.matches() ? CONTENT_TYPES.get(name.group(1)) : null;
-        if (type == null) {
+        if (type == null || path.equals("/package.json")) {
             return Responses.notFound();
         }
         try (InputStream file = Assets.class.getResourceAsStream("web" + path)) {

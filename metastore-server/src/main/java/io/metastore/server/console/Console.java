@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Console implements Site {
     static final String ROOT = "/console";
+    /** The only route that changes keys. */
+    static final String WRITE_ROUTE = ROOT + "/v3/kv/txn";
+
     static final Set<String> GATEWAY_ROUTES =
-            Set.of(ROOT + "/v3/auth/authenticate", ROOT + "/v3/kv/range", ROOT + "/v3/kv/txn", ROOT + "/v3/watch");
+            Set.of(ROOT + "/v3/auth/authenticate", ROOT + "/v3/kv/range", WRITE_ROUTE, ROOT + "/v3/watch");
 
     /**
      * The components that the console reads.
@@ -37,16 +40,19 @@ public final class Console implements Site {
     private final Gateway gateway;
     private final Assets assets;
     private final Queries queries;
+    private final boolean readOnly;
 
     /**
      * Creates the console.
      *
      * @param executor may block on disk I/O
+     * @param readOnly whether writes are refused, whatever the user's permissions
      */
-    public Console(Sources sources, Access access, Gateway gateway, Executor executor) {
+    public Console(Sources sources, Access access, Gateway gateway, Executor executor, boolean readOnly) {
+        this.readOnly = readOnly;
         this.gateway = gateway;
         this.assets = new Assets(executor);
-        this.queries = new Queries(sources, access, executor);
+        this.queries = new Queries(sources, access, executor, readOnly);
     }
 
     @Override
@@ -61,7 +67,7 @@ public final class Console implements Site {
     @Override
     public void addHandlers(ChannelPipeline pipeline) {
         pipeline.addLast(
-                new ConsoleHandler(assets, queries),
+                new ConsoleHandler(assets, queries, readOnly),
                 new StreamHeartbeat(),
                 gateway.newHandler(ROOT, GATEWAY_ROUTES, "console"));
     }

@@ -36,15 +36,17 @@ final class ConsoleHandler extends ChannelDuplexHandler {
 
     private final Assets assets;
     private final Queries queries;
+    private final boolean readOnly;
     private boolean consoleRequest;
     /** The request being read; null if a later handler serves it. */
     private @Nullable Pending pending;
 
     private record Pending(HttpRequest request, ByteArrayOutputStream body) {}
 
-    ConsoleHandler(Assets assets, Queries queries) {
+    ConsoleHandler(Assets assets, Queries queries, boolean readOnly) {
         this.assets = assets;
         this.queries = queries;
+        this.readOnly = readOnly;
     }
 
     @Override
@@ -75,8 +77,13 @@ final class ConsoleHandler extends ChannelDuplexHandler {
         }
     }
 
-    private static boolean isPermittedGatewayCall(HttpRequest request) {
+    private boolean isRefusedWrite(HttpRequest request) {
+        return readOnly && request.uri().equals(Console.WRITE_ROUTE);
+    }
+
+    private boolean isPermittedGatewayCall(HttpRequest request) {
         return Console.GATEWAY_ROUTES.contains(request.uri())
+                && !isRefusedWrite(request)
                 && request.method().equals(HttpMethod.POST)
                 && BrowserPolicy.isSameOrigin(request.headers());
     }
@@ -94,6 +101,11 @@ final class ConsoleHandler extends ChannelDuplexHandler {
             throw Status.PERMISSION_DENIED
                     .withDescription("the console accepts requests only from its own pages; a proxy must forward the "
                             + BrowserPolicy.REQUIRED_HEADER + " header")
+                    .asRuntimeException();
+        }
+        if (isRefusedWrite(request)) {
+            throw Status.PERMISSION_DENIED
+                    .withDescription("the console is read-only (--console-read-only)")
                     .asRuntimeException();
         }
         if (!request.method().equals(HttpMethod.POST) || !path.startsWith(API)) {

@@ -144,10 +144,28 @@ class ConsoleTest {
     }
 
     @Test
+    void readOnlyModeRefusesWritesEvenFromRoot() throws Exception {
+        start(Flag.CONSOLE_READ_ONLY, "true");
+        new AuthFixture(member.channel()).setUp().enable();
+        String login = "{\"name\":\"root\",\"password\":\"" + AuthFixture.ROOT_PASSWORD + "\"}";
+        token = JsonParser.parseString(post("v3/auth/authenticate", login).body())
+                .getAsJsonObject()
+                .get("token")
+                .getAsString();
+
+        assertThat(post("v3/kv/txn", PUT_A).body()).contains("the console is read-only");
+        for (String path : List.of("v3/kv/txn?x", "v3/kv/%74xn", "v3/kv/txn/", "v3/kv/put", "v3/kv/deleterange")) {
+            assertThat(post(path, PUT_A).status()).as(path).isEqualTo(404);
+        }
+        assertThat(post("v3/kv/range", "{\"key\":\"YQ==\"}").body()).contains("\"revision\":\"1\"");
+    }
+
+    @Test
     void everyQueryNeedsAValidToken() throws Exception {
         start();
         new AuthFixture(member.channel()).setUp().enable();
-        for (String name : List.of("session", "overview", "children", "key", "leases", "lease-keys", "traffic")) {
+        for (String name :
+                List.of("session", "overview", "children", "search", "key", "leases", "lease-keys", "traffic")) {
             token = "";
             assertThat(post("api/" + name, "{}").body()).contains("user name is empty");
             token = "expired.1";
@@ -180,6 +198,9 @@ class ConsoleTest {
                 .doesNotContain("storage");
         assertThat(post("api/key", "{\"key\":\"" + base64("secret/1") + "\"}").status())
                 .isEqualTo(403);
+
+        assertThat(query("search", "{\"text\":\"" + base64("E") + "\"}"))
+                .hasToString("{\"keys\":[\"" + base64("shared/mine") + "\"],\"scanned\":2}");
 
         auth.revoke("r", "shared/mine", "");
         assertThat(column(query("children", "{}"), "children", "name")).containsExactly(base64("a"));
@@ -236,6 +257,7 @@ class ConsoleTest {
     void explainsMalformedQueries() throws Exception {
         start();
 
+        assertThat(post("api/search", "{}").body()).contains("must have 1 to 256 bytes");
         assertThat(post("api/children", "[").body()).contains("must be a JSON object");
         assertThat(post("api/children", "{\"prefix\":\"!\"}").body()).contains("prefix must be base64");
         assertThat(post("api/children", "{\"prefix\":[]}").body()).contains("prefix must be a string");

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,8 @@ public final class KeyBrowser {
     /** A page ends early once its names reach this total size. */
     private static final int PAGE_NAME_BYTES = 1 << 20;
 
+    private static final int MAX_SCANNED_KEYS = 10_000;
+
     /**
      * A key, or a prefix that ends with the delimiter.
      *
@@ -42,6 +45,15 @@ public final class KeyBrowser {
      * @param next the start of the next page; null on the last one
      */
     public record Page(List<Child> children, @Nullable Key next) {}
+
+    /**
+     * One step of a search.
+     *
+     * @param scanned the number of keys that were tested
+     * @param next the start of the next step; null after the last one
+     */
+    public record Matches(
+            List<Key> keys, int scanned, @Nullable Key next) {}
 
     private final StoreState state;
 
@@ -82,6 +94,43 @@ public final class KeyBrowser {
                 }
             }
             return new Page(children, null);
+        });
+    }
+
+    /**
+     * Finds current keys under a prefix by name. One call tests a bounded number of keys, so it can return no match before
+     * the search is complete.
+     *
+     * @param from empty, or the previous step's {@link Matches#next}
+     * @param visible sorted, disjoint ranges; other keys affect neither the matches, the count nor the cursor
+     */
+    public Matches search(Key prefix, Predicate<Key> filter, Key from, int limit, List<KeyRange> visible) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit must be positive: " + limit);
+        }
+        List<KeyRange> ranges = intersect(intersect(visible, KeyRange.ofPrefix(prefix)), new KeyRange(from, null));
+        return ReadTxn.run(state, txn -> {
+            PublishedView view = new PublishedView(txn, txn.revision());
+            List<Key> matches = new ArrayList<>();
+            int scanned = 0;
+            long nameBytes = 0;
+            Key previous = from;
+            for (KeyRange range : ranges) {
+                HeadSource.Heads heads = view.heads(range, false);
+                for (KeyVersion head = heads.next(); head != null; head = heads.next()) {
+                    Key key = head.key();
+                    if (matches.size() == limit || scanned == MAX_SCANNED_KEYS || nameBytes >= PAGE_NAME_BYTES) {
+                        return new Matches(matches, scanned, shortestSeparator(previous, key));
+                    }
+                    if (filter.test(key)) {
+                        matches.add(key);
+                    }
+                    scanned++;
+                    nameBytes += key.length();
+                    previous = key;
+                }
+            }
+            return new Matches(matches, scanned, null);
         });
     }
 

@@ -25,6 +25,29 @@ class KeyBrowserTest {
     private static final Key EMPTY = Key.of("");
     private static final byte[] ALPHABET = {0, '/', '0', (byte) 0xff};
 
+    @Test
+    void searchTakesBoundedStepsThroughLiveVisibleKeys() {
+        StoreFixture store = new StoreFixture(new MemoryEngine());
+        store.apply(txn -> {
+            for (int i = 10_000; i < 25_000; i++) {
+                txn.put(Key.of("k" + i), ByteString.EMPTY, 0);
+            }
+        });
+        store.apply(txn -> txn.deleteRange(KeyRange.ofKey(Key.of("k22000")), null));
+        List<KeyRange> visible = List.of(KeyRange.ofPrefix(Key.of("k1")), new KeyRange(Key.of("k21"), null));
+
+        List<String> steps = new ArrayList<>();
+        for (Key from = EMPTY; from != null; ) {
+            KeyBrowser.Matches step = new KeyBrowser(store.mvcc)
+                    .search(Key.of("k"), key -> text(key).matches("k2.000"), from, 2, visible);
+            steps.add(step.scanned() + " "
+                    + step.keys().stream().map(KeyBrowserTest::text).toList());
+            from = step.next();
+        }
+
+        assertThat(steps).containsExactly("10000 []", "2000 [k21000, k23000]", "1999 [k24000]");
+    }
+
     @Property(tries = 200)
     void pagesEqualAScanOfTheVisibleKeys(@ForAll long seed) {
         Random random = new Random(seed);

@@ -1,3 +1,4 @@
+/** @import { Session } from "./lib/api.js" */
 import { onLoginRequired, query, setToken } from "./lib/api.js";
 import { keysPage } from "./pages/keys.js";
 import { leasesPage } from "./pages/leases.js";
@@ -8,7 +9,7 @@ import { badge, button, h, row } from "./ui/dom.js";
 import { logIn } from "./ui/login.js";
 import { load } from "./ui/states.js";
 
-/** @type {{title: string, render: (signal: AbortSignal, parameters: URLSearchParams) => HTMLElement}[]} */
+/** @type {{title: string, render: (signal: AbortSignal, parameters: URLSearchParams, session: Session) => HTMLElement}[]} */
 const PAGES = [
   { title: "Overview", render: overviewPage },
   { title: "Keys", render: keysPage },
@@ -37,18 +38,21 @@ function navigate() {
   links.forEach((link, i) => link.setAttribute("aria-current", String(i === index)));
   document.title = `${title} · MetaStore`;
   const page = load(async () => {
-    await showAccount();
+    const session = await query("session");
+    showAccount(session);
     signal.throwIfAborted();
-    return render(signal, new URLSearchParams(parameters));
+    return render(signal, new URLSearchParams(parameters), session);
   });
   main.replaceChildren(h("h1", {}, title), page);
 }
 
-async function showAccount() {
-  /** @type {{authEnabled: boolean, user: string}} */
-  const { authEnabled, user } = await query("session");
+/** @param {Session} session */
+function showAccount({ authEnabled, user, readOnly }) {
   currentUser = user;
-  account.replaceChildren(authEnabled ? row(user, button("Log out", logOut)) : badge("Auth disabled", "warn"));
+  account.replaceChildren(
+    readOnly ? badge("Read-only console") : "",
+    authEnabled ? row(user, button("Log out", logOut)) : badge("Auth disabled", "warn"),
+  );
 }
 
 function logOut() {

@@ -1,5 +1,6 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
+import { recognize } from "../kubernetes/stored.js";
 import { query } from "../lib/api.js";
 import { escapeBytes } from "../lib/bytes.js";
 import { hexId, size } from "../lib/format.js";
@@ -51,7 +52,9 @@ export async function keyDetail(key, reload) {
   if (writable && current) {
     actions.append(
       button("Delete", () => confirmWrite("Delete", () => remove(key, current)), { class: "bad" }),
-      button("Edit", () => openEditor(key, current, reload), { class: "primary" }),
+      recognize(valueOf(current))?.binary
+        ? ""
+        : button("Edit", () => openEditor(key, current, reload), { class: "primary" }),
     );
   }
   const absence = deleted ? `This key was deleted at revision ${deleted}.` : "This key does not exist.";

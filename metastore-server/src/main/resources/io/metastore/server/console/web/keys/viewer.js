@@ -1,15 +1,16 @@
 /** @import { Bytes } from "../lib/bytes.js" */
+import { recognize } from "../kubernetes/stored.js";
+import { objectViewer } from "../kubernetes/views.js";
 import { escapeBytes } from "../lib/bytes.js";
 import { asHexDump, asJson, asText } from "../lib/value.js";
-import { button, choices, h, stack } from "../ui/dom.js";
 import { placeholder } from "../ui/states.js";
-
-/** Laying out megabytes of text takes seconds. */
-const PREVIEW_CHARACTERS = 100_000;
+import { formatPicker } from "../ui/text.js";
 
 /** @param {Bytes} value */
 export function valueViewer(value) {
   if (!value) return placeholder("The value is empty.");
+  const stored = recognize(value);
+  if (stored) return objectViewer(stored, value);
   const text = asText(value);
   const json = asJson(value);
   /** @type {Record<string, () => string>} */
@@ -18,23 +19,6 @@ export function valueViewer(value) {
     ...(json && { JSON: () => json }),
     Hex: () => asHexDump(value),
   };
-  const content = h("pre", { tabindex: 0 });
   const plainFormat = text ? "Text" : "Hex";
-  const selector = choices(Object.keys(formats), json ? "JSON" : plainFormat, (format) =>
-    show(content, formats[format]()),
-  );
-  return stack(selector, content);
-}
-
-/**
- * @param {HTMLElement} content
- * @param {string} text
- */
-function show(content, text) {
-  content.replaceChildren(text.slice(0, PREVIEW_CHARACTERS));
-  if (text.length > PREVIEW_CHARACTERS)
-    content.append(
-      "…\n",
-      button("Show all", () => content.replaceChildren(text)),
-    );
+  return formatPicker(formats, json ? "JSON" : plainFormat);
 }

@@ -1,5 +1,7 @@
 // Requests to the member. Bytes travel as base64 and 64-bit integers as decimal strings.
 
+/** @typedef {{authEnabled: boolean, user: string, readOnly: boolean}} Session */
+
 const TOKEN = "metastore-token";
 const TIMEOUT_MILLIS = 30_000;
 const NEEDS_LOGIN = /invalid auth token|user name is empty|revision of auth store is old/;

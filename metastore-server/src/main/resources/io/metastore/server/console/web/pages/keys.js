@@ -1,21 +1,27 @@
+/** @import { Session } from "../lib/api.js" */
 /** @import { Bytes } from "../lib/bytes.js" */
 import { keyDetail } from "../keys/detail.js";
 import { openEditor } from "../keys/editor.js";
 import { keyUrl } from "../keys/link.js";
+import { searchResults } from "../keys/search.js";
 import { KeyTree } from "../keys/tree.js";
 import { unescapeBytes } from "../lib/bytes.js";
 import { button, card, field, h, stack } from "../ui/dom.js";
 import { form, load, placeholder } from "../ui/states.js";
 
 /**
- * @param {AbortSignal} _signal
+ * @param {AbortSignal} signal
  * @param {URLSearchParams} parameters
+ * @param {Session} session
  */
-export function keysPage(_signal, parameters) {
+export function keysPage(signal, parameters, { readOnly }) {
   const tree = new KeyTree(show);
   const detail = h("div", { tabindex: -1 }, card("", placeholder("Select a key to see its value and history.")));
   const prefix = h("input", { placeholder: "All keys", size: 32 });
   const delimiter = h("input", { value: tree.delimiter, placeholder: "None", size: 5 });
+  const text = h("input", { type: "search", placeholder: "Part of a key name", size: 24 });
+  const listing = card("", tree.element);
+  let search = new AbortController();
 
   /** @param {Bytes} key */
   function show(key) {
@@ -34,7 +40,15 @@ export function keysPage(_signal, parameters) {
   function list() {
     tree.prefix = unescapeBytes(prefix.value);
     tree.delimiter = unescapeBytes(delimiter.value);
-    tree.reload();
+    const wanted = unescapeBytes(text.value);
+    search.abort();
+    search = new AbortController();
+    if (wanted) {
+      listing.replaceChildren(searchResults(tree.prefix, wanted, show, AbortSignal.any([signal, search.signal])));
+    } else {
+      listing.replaceChildren(tree.element);
+      tree.reload();
+    }
   }
 
   reveal(unescapeBytes(parameters.get("key") ?? ""));
@@ -44,9 +58,12 @@ export function keysPage(_signal, parameters) {
       list,
       field("Prefix", prefix),
       field("Delimiter", delimiter),
+      field("Search", text),
       h("button", {}, "List"),
-      button("New key", () => openEditor(tree.prefix, undefined, reveal), { class: "primary trailing" }),
+      readOnly
+        ? ""
+        : button("New key", () => openEditor(tree.prefix, undefined, reveal), { class: "primary trailing" }),
     ),
-    h("div", { class: "browser" }, card("", tree.element), detail),
+    h("div", { class: "browser" }, listing, detail),
   );
 }

@@ -1,5 +1,7 @@
 /** @import { WatchEvent } from "../lib/watch.js" */
 import { keyLink } from "../keys/link.js";
+import { recognize } from "../kubernetes/stored.js";
+import { objectSummary } from "../kubernetes/views.js";
 import { escapeBytes, prefixRange, unescapeBytes } from "../lib/bytes.js";
 import { count } from "../lib/format.js";
 import { valueOf } from "../lib/kv.js";
@@ -98,11 +100,12 @@ function eventLog(range, revision, signal) {
 /** @param {WatchEvent} event */
 function eventRow({ type, kv }) {
   const value = valueOf(kv);
+  const stored = recognize(value);
   const preview = escapeBytes(value.slice(0, PREVIEW_BYTES)) + (value.length > PREVIEW_BYTES ? "…" : "");
   return tableRow([
     kv.mod_revision,
     type ? badge("Delete", "bad") : badge("Put", "accent"),
     keyLink(atob(kv.key)),
-    code(preview),
+    stored ? objectSummary(stored, value) : code(preview),
   ]);
 }

@@ -1,0 +1,3 @@
+module metastore.io/ci/kubernetes-schema
+
+go 1.23

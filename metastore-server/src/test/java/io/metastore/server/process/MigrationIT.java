@@ -126,16 +126,7 @@ class MigrationIT {
             ctl(member, "put", "a", "x".repeat(100_000));
             ctl(member, "put", "a", "2");
             ctl(member, "snapshot", "save", snapshot);
-            member.kill();
-            FileTrees.delete(data);
-            etcdutl(
-                    "snapshot",
-                    "restore",
-                    snapshot,
-                    "--data-dir=" + data,
-                    "--name=m",
-                    "--initial-cluster=m=" + member.peerUrl(),
-                    "--initial-advertise-peer-urls=" + member.peerUrl());
+            restore(member, Binaries.etcdutl(), snapshot);
             for (String option : List.of("--rev=2", "-wjson", "-wfields", "-wtable")) {
                 assertThat(offline("hashkv", snapshot, option).output()).isEqualTo(etcdutl("hashkv", snapshot, option));
             }
@@ -159,6 +150,61 @@ class MigrationIT {
     }
 
     @Test
+    void bumpedRevisionKeepsItsHashThroughImportBackupAndRestore() throws Exception {
+        String snapshot = directory.resolve("backup.db").toString();
+        try (ProcessMember member = new ProcessMember(Binaries.etcd(), directory.resolve("data")).start()) {
+            ctl(member, "put", "a", "1");
+            for (int bump = 0; bump < 2; bump++) {
+                ctl(member, "snapshot", "save", snapshot);
+                restore(member, Binaries.etcdutl(), snapshot, "--bump-revision=1000", "--mark-compacted");
+                member.start();
+            }
+            String afterBump = hash(member);
+            // Without live keys, only the bump's record keeps etcd from hashing the deleted key.
+            ctl(member, "del", "a");
+            String afterDelete = hash(member);
+            member.stop();
+
+            assertThat(hash(member.runBy(Binaries.metastore()).start())).isEqualTo(afterDelete);
+            assertBackupHash(member, afterDelete);
+
+            Path ourEtcdutl = Path.of(Binaries.metastore().command().get(0)).resolveSibling("etcdutl");
+            restore(member, ourEtcdutl, snapshot, "--bump-revision=1000", "--mark-compacted");
+            assertThat(hash(member.start())).isEqualTo(afterBump);
+            assertBackupHash(member, afterBump);
+        }
+    }
+
+    /** Returns to etcd 3.6 if {@code -Drollback.bin} names the directory of its binaries, and otherwise to 3.7. */
+    @Test
+    void rollbackAfterDowngradeKeepsNewWrites() throws Exception {
+        Path tools = Path.of(System.getProperty(
+                "rollback.bin", Binaries.etcdutl().getParent().toString()));
+        Program etcd = Program.of("etcd", tools.resolve("etcd"));
+        String snapshot = directory.resolve("rollback.db").toString();
+        String downgrade = "downgrade enable 3.6";
+        assertThat(Path.of("../docs/operations/migrating-from-etcd.md"))
+                .content(UTF_8)
+                .contains("etcdctl " + downgrade);
+        try (ProcessMember member = new ProcessMember(etcd, directory.resolve("data")).start()) {
+            ctl(member, "put", "migration", "1");
+            member.stop();
+            ctl(member.runBy(Binaries.metastore()).start(), "put", "since", "1");
+            String hash = hash(member);
+
+            Eventually.answer(TIMEOUT, () -> ctl(member, downgrade.split(" ")));
+            Eventually.await(TIMEOUT, () -> "storage version 3.6.0", () -> ctl(member, "endpoint", "status", "-wjson")
+                    .contains("\"storageVersion\":\"3.6.0\""));
+            ctl(member, "snapshot", "save", snapshot);
+            assertThat(etcdutl("snapshot", "status", snapshot, "-wjson")).contains("\"version\":\"3.6.0\"");
+            restore(member, tools.resolve("etcdutl"), snapshot);
+
+            assertThat(hash(member.runBy(etcd).start())).isEqualTo(hash);
+            assertThat(ctl(member, "get", "since")).isEqualTo("since\n1\n");
+        }
+    }
+
+    @Test
     void learnerStaysALearnerWithTheMemoryEngine() throws Exception {
         Program etcd = Binaries.etcd().withFlags("--strict-reconfig-check=false");
         try (ProcessCluster cluster = new ProcessCluster(etcd, directory, 1).start()) {
@@ -176,6 +222,28 @@ class MigrationIT {
             learner.kill();
             assertThat(ctl(voter, "member", "list")).isEqualTo(members);
         }
+    }
+
+    /** Kills the member and replaces its data directory. */
+    private void restore(ProcessMember member, Path tool, String snapshot, String... options) throws Exception {
+        member.kill();
+        FileTrees.delete(member.dataDir());
+        Stream<String> command = Stream.of(
+                "snapshot",
+                "restore",
+                snapshot,
+                "--data-dir=" + member.dataDir(),
+                "--name=m",
+                "--initial-cluster=m=" + member.peerUrl(),
+                "--initial-advertise-peer-urls=" + member.peerUrl());
+        ToolRun.of(directory, tool, Stream.concat(command, Stream.of(options)).toArray(String[]::new))
+                .output();
+    }
+
+    private void assertBackupHash(ProcessMember member, String expected) throws Exception {
+        String file = directory.resolve("hashed.db").toString();
+        ctl(member, "snapshot", "save", file);
+        assertThat(etcdutl("hashkv", file)).startsWith(expected + ",");
     }
 
     private static void restart(ProcessCluster cluster, Program program) {

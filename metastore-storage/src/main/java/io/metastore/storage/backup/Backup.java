@@ -13,6 +13,7 @@ import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.internal.RevisionBump;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.HistoryWalk;
 import java.util.List;
@@ -161,10 +162,17 @@ public final class Backup implements AutoCloseable {
     }
 
     private static BoltBucket history(EngineSnapshot state, boolean measured) {
-        Supplier<BoltEntries> records = () -> new HistoryEntries(new HistoryWalk(state));
+        long bump = RevisionBump.read(state);
+        boolean bumped = bump != RevisionBump.NONE;
+        Supplier<BoltEntries> records = () -> {
+            BoltEntries history = new HistoryEntries(new HistoryWalk(state));
+            return bumped ? new BumpedEntries(history, bump) : history;
+        };
         BoltSize size = measured
                 ? BoltSize.of(records)
-                : new BoltSize(HistoryWalk.recordBytes(state), HistoryWalk.LONGEST_KEY_BYTES);
+                : new BoltSize(
+                        HistoryWalk.recordBytes(state) + (bumped ? BumpedEntries.RECORD_BYTES : 0),
+                        HistoryWalk.LONGEST_KEY_BYTES);
         return new BoltBucket(EtcdSchema.KEY, size, records);
     }
 

@@ -12,6 +12,7 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.internal.RevisionBump;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.CompactionMarks;
@@ -43,7 +44,7 @@ public final class Restore {
 
     private long scheduledCompaction = -1;
     private long finishedCompaction = -1;
-    /** Of a record without a key: etcd's tool stores one to make the revision go on. */
+    /** The revision of the latest {@link RevisionBump}. */
     private long emptyRevision;
 
     private boolean authEnabled;
@@ -84,12 +85,16 @@ public final class Restore {
                         String.format(Locale.ROOT, "revision %d cannot be bumped by %d", newest, bumpRevision));
             }
             scheduledCompaction = newest + bumpRevision;
+            emptyRevision = scheduledCompaction;
         }
         if (emptyRevision > Math.max(history.newest(), scheduledCompaction)) {
             throw new DamagedSnapshotException(
                     String.format(Locale.ROOT, "the record at revision %d has no key", emptyRevision));
         }
         history.finish(new CompactionMarks(Math.max(scheduledCompaction, finishedCompaction), finishedCompaction));
+        if (emptyRevision != RevisionBump.NONE) {
+            RevisionBump.write(batch, emptyRevision);
+        }
         lessor.detachFromUnknown(batch);
         AuthStore.restore(batch, authEnabled, authRevision, users, roles);
         MemberStore memberStore = new MemberStore(engine);

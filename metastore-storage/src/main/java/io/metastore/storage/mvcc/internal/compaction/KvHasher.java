@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
+import io.metastore.storage.internal.RevisionBump;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;
@@ -35,6 +36,8 @@ public final class KvHasher {
     private final long revision;
 
     private final CRC32C crc = new CRC32C();
+    /** The {@link RevisionBump}, until its record is hashed. */
+    private long pendingBump;
 
     public KvHasher(ReadTxn txn, long compacted, long revision) {
         this.txn = txn;
@@ -83,12 +86,14 @@ public final class KvHasher {
      */
     private int hash(boolean keepsAny) {
         crc.update(SEED);
+        pendingBump = txn.history().bumpRevision();
+        long keptAt = keepsAny || pendingBump != RevisionBump.NONE ? revision : compacted;
         // The superseded records may not fit the heap. They are then found for one window of revisions at a time.
         long from = 0;
         long width = compacted + 1;
         while (from <= compacted && !txn.isReplaced()) {
             long to = from + Math.min(compacted - from, width - 1);
-            RevisionSet superseded = supersededIn(from, to, keepsAny ? revision : compacted);
+            RevisionSet superseded = supersededIn(from, to, keptAt);
             if (superseded == null) {
                 width = (to - from + 1) / 2;
             } else {
@@ -100,7 +105,15 @@ public final class KvHasher {
             }
         }
         hashRecords(from, revision, new RevisionSet());
+        hashBumpUpTo(revision);
         return (int) crc.getValue();
+    }
+
+    private void hashBumpUpTo(long main) {
+        if (pendingBump != RevisionBump.NONE && pendingBump <= main) {
+            crc.update(RevisionBump.revisionKey(pendingBump));
+            pendingBump = RevisionBump.NONE;
+        }
     }
 
     private void hashRecords(long from, long to, RevisionSet superseded) {
@@ -111,6 +124,7 @@ public final class KvHasher {
             while (cursor.next() && !txn.isReplaced()) {
                 byte[] stored = cursor.stored();
                 RecordHeader record = RecordHeader.decode(stored, stored.length);
+                hashBumpUpTo(record.main());
                 boolean isErasable = record.main() <= compacted
                         && (record.tombstone() || superseded.contains(record.main(), record.sub()));
                 if (!isErasable) {

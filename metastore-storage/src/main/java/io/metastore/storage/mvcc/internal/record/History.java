@@ -1,5 +1,6 @@
 package io.metastore.storage.mvcc.internal.record;
 
+import io.metastore.storage.internal.RevisionBump;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
@@ -23,6 +24,11 @@ public final class History {
 
     public History(KvEngine engine) {
         this.engine = engine;
+    }
+
+    /** See {@link RevisionBump}. */
+    public long bumpRevision() {
+        return RevisionBump.read(engine);
     }
 
     public static byte[] key(long main, long sub) {

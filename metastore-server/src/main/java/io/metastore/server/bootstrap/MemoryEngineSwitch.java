@@ -44,9 +44,7 @@ final class MemoryEngineSwitch {
         }
     }
 
-    /** Earlier releases created an empty database beside a dump that they could not load. That is not a valid state. */
     private static boolean hasRocksState(DataDirectory data) {
-        return Files.exists(data.state().resolve("CURRENT"))
-                && !Files.exists(data.state().resolve("memory.dump"));
+        return Files.exists(data.state().resolve("CURRENT"));
     }
 }

@@ -124,6 +124,19 @@ class ChangedSettingsTest {
     }
 
     @Test
+    void stateThatAnEarlierReleaseEmptiedIsRefusedAndCanBeRebuilt() throws Exception {
+        create(engine("memory"));
+        Path state = Files.createDirectory(directory.resolve("data/member/state"));
+        Files.createFile(state.resolve("memory.dump"));
+
+        assertRefused(engine("rocksdb"), "an earlier release emptied");
+        assertRefused(engine("memory"), "an earlier release emptied");
+
+        Files.move(state, directory.resolve("emptied"));
+        restart(engine("rocksdb"), root -> {});
+    }
+
+    @Test
     void walDirCanBeRemovedButNotChanged() throws Exception {
         create(Map.of(Flag.WAL_DIR, path("wal"), Flag.STORAGE_ENGINE, "memory"));
         assertRefused(Map.of(Flag.WAL_DIR, path("other")), "--wal-dir cannot be changed");

@@ -86,11 +86,13 @@ public final class MemoryEngine implements KvEngine {
     @Override
     public void restore(Path checkpoint) {
         Map<Bucket, PersistentTree> content = emptyTrees();
+        // The old content stays on the heap until the end. It may use a little of the remaining margin.
+        long limit = Math.min(maxRestoreBytes, maxRestoreBytes + maxRestoreBytes / 4 - heapBytes());
         read(checkpoint, (bucket, key, value) -> {
             content.computeIfPresent(bucket, (id, tree) -> tree.put(key, value));
-            if (heapBytesOf(content) > maxRestoreBytes) {
+            if (heapBytesOf(content) > limit) {
                 throw new EngineException("the data in " + checkpoint
-                        + " does not fit the memory storage engine, which can load " + maxRestoreBytes
+                        + " does not fit the memory storage engine, which can load " + limit
                         + " bytes: raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
             }
         });

@@ -183,7 +183,7 @@ final class MemberStarter {
         awaitReady(data, replica, peers.dataLossDetector(), callers);
         publish(cluster, replica, config.advertiseClientUrls());
         caughtUp.complete(null);
-        MemoryEngineSwitch.finish(data, storage.engine());
+        MemoryEngineSwitch.finish(data, storage.engine(), replica.raft());
         background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
         exportMetrics(instrumentation, replica);
@@ -376,7 +376,7 @@ final class MemberStarter {
 
     private KvEngine openEngine(DataDirectory data) throws IOException {
         if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
-            return MemoryEngineSwitch.open(data);
+            return MemoryEngineSwitch.open(data, memory.engineBytes());
         }
 
         return RocksEngine.open(data.state(), EngineConfig.ofNativeBytes(memory.engineBytes()));

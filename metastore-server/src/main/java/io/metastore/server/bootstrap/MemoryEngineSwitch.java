@@ -1,5 +1,9 @@
 package io.metastore.server.bootstrap;
 
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ExecutionException;
+import io.metastore.storage.engine.EngineException;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.files.FileTrees;
@@ -18,25 +22,37 @@ import org.slf4j.LoggerFactory;
  */
 final class MemoryEngineSwitch {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryEngineSwitch.class);
+    private static final long SNAPSHOT_TIMEOUT_SECONDS = 60;
 
     private MemoryEngineSwitch() {}
 
     /** Changes no file. */
-    static KvEngine open(DataDirectory data) {
-        KvEngine engine = new MemoryEngine();
+    static KvEngine open(DataDirectory data, long shareBytes) {
+        MemoryEngine engine = new MemoryEngine();
         // Without RocksDB, the Raft snapshot and log may suffice. If they are missing, the restore refuses the start.
         if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
             LOG.info("loading the rocksdb state into the memory storage engine dir={}", data.state());
             engine.restore(data.state());
+            // The backup of a full member exceeds the share a little, and must still restore.
+            if (engine.heapBytes() > shareBytes + shareBytes / 2) {
+                throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes() + " bytes, but the memory storage engine has "
+                        + shareBytes + ": raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
+            }
         }
         return engine;
     }
 
-    /** Deletes the RocksDB state, which would go stale. Call it after Raft has accepted its snapshot and log. */
-    static void finish(DataDirectory data, KvEngine engine) throws IOException {
+    /** Replaces the RocksDB state, which would go stale, by a new Raft snapshot. */
+    static void finish(DataDirectory data, KvEngine engine, RaftNode raft) throws IOException, InterruptedException {
         Path obsolete = data.state().resolveSibling("state.obsolete");
         FileTrees.delete(obsolete);
         if (engine instanceof MemoryEngine && hasRocksState(data)) {
+            try {
+                raft.snapshotNow().get(SNAPSHOT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            } catch (ExecutionException | TimeoutException failure) {
+                LOG.warn("keeping the rocksdb state until the next start, because no snapshot replaces it", failure);
+                return;
+            }
             // A crash must not leave half a database under the name of the state.
             Files.move(data.state(), obsolete, StandardCopyOption.ATOMIC_MOVE);
             DataDirectory.force(obsolete.resolveSibling("."));

@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import java.util.stream.IntStream;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -133,6 +134,15 @@ class ChangedSettingsTest {
         assertRefused(engine("memory"), "an earlier release emptied");
 
         Files.move(state, directory.resolve("emptied"));
+        restart(engine("rocksdb"), root -> {});
+    }
+
+    @Test
+    void memoryEngineRefusesAStateFarAboveItsBudget() throws Exception {
+        create(engine("rocksdb"));
+        restart(engine("rocksdb"), root -> IntStream.range(0, 70).forEach(i -> write(root)));
+
+        assertRefused(Map.of(Flag.STORAGE_ENGINE, "memory", Flag.MEMORY_BUDGET, "33554432"), "raise --memory-budget");
         restart(engine("rocksdb"), root -> {});
     }
 

@@ -13,7 +13,7 @@ import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineSnapshot;
-import io.metastore.storage.internal.RevisionBump;
+import io.metastore.storage.mvcc.internal.record.RevisionBump;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.HistoryWalk;
 import java.util.List;

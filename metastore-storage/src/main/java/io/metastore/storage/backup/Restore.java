@@ -12,7 +12,7 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
-import io.metastore.storage.internal.RevisionBump;
+import io.metastore.storage.mvcc.internal.record.RevisionBump;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.CompactionMarks;

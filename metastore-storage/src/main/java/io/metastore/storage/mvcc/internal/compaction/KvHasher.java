@@ -1,6 +1,6 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
-import io.metastore.storage.internal.RevisionBump;
+import io.metastore.storage.mvcc.internal.record.RevisionBump;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;

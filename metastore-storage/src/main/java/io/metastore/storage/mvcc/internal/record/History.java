@@ -1,6 +1,5 @@
 package io.metastore.storage.mvcc.internal.record;
 
-import io.metastore.storage.internal.RevisionBump;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;

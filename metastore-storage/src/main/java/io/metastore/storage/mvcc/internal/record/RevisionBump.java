@@ -1,4 +1,4 @@
-package io.metastore.storage.internal;
+package io.metastore.storage.mvcc.internal.record;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 

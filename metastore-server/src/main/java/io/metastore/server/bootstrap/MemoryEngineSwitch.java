@@ -1,18 +1,18 @@
 package io.metastore.server.bootstrap;
 
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ExecutionException;
-import io.metastore.storage.engine.EngineException;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.files.FileTrees;
+import io.metastore.storage.engine.EngineException;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +35,9 @@ final class MemoryEngineSwitch {
             engine.restore(data.state());
             // The backup of a full member exceeds the share a little, and must still restore.
             if (engine.heapBytes() > shareBytes + shareBytes / 2) {
-                throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes() + " bytes, but the memory storage engine has "
-                        + shareBytes + ": raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
+                throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes()
+                        + " bytes, but the memory storage engine has " + shareBytes
+                        + ": raise --memory-budget or the heap size, or use --storage-engine=rocksdb");
             }
         }
         return engine;

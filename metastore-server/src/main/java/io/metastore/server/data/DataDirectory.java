@@ -129,9 +129,11 @@ public final class DataDirectory implements AutoCloseable {
     /** Earlier releases copied a snapshot of the memory engine into the state, and created an empty database beside it. */
     private static void requireNotEmptied(Path state) throws StartException {
         if (Files.exists(state.resolve("memory.dump"))) {
-            throw new StartException("an earlier release emptied " + state + " when the storage engine changed; memory.dump in it has the lost data."
-                    + " If member/raft/snapshot still has a memory.dump, move the state directory elsewhere, and the member rebuilds it."
-                    + " Otherwise replace this member or restore a backup, or move memory.dump elsewhere to accept the loss");
+            throw new StartException(
+                    "an earlier release emptied " + state
+                            + " when the storage engine changed; memory.dump in it has the lost data."
+                            + " If member/raft/snapshot still has a memory.dump, move the state directory elsewhere, and the member rebuilds it."
+                            + " Otherwise replace this member or restore a backup, or move memory.dump elsewhere to accept the loss");
         }
     }
 

@@ -1,6 +1,5 @@
 package io.metastore.server.bootstrap;
 
-import java.util.stream.IntStream;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,7 +1,7 @@
 package io.metastore.storage.backup;
 
 import io.metastore.storage.bolt.BoltEntries;
-import io.metastore.storage.mvcc.internal.record.RevisionBump;
+import io.metastore.storage.mvcc.RevisionBump;
 import java.util.Arrays;
 
 /** Inserts the empty record of a {@link RevisionBump} into the history. */

@@ -1,12 +1,12 @@
 package io.metastore.storage.mvcc.internal.compaction;
 
-import io.metastore.storage.mvcc.internal.record.RevisionBump;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineReader;
 import io.metastore.storage.engine.EngineSnapshot;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
+import io.metastore.storage.mvcc.RevisionBump;
 import io.metastore.storage.mvcc.internal.record.HistoryCursor;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
 import io.metastore.storage.mvcc.internal.txn.CommittedRows;

@@ -6,6 +6,7 @@ import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.Revision;
+import io.metastore.storage.mvcc.RevisionBump;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

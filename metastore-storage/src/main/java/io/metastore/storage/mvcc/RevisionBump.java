@@ -1,4 +1,4 @@
-package io.metastore.storage.mvcc.internal.record;
+package io.metastore.storage.mvcc;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 

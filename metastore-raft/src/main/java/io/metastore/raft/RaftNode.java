@@ -254,7 +254,8 @@ public final class RaftNode implements AutoCloseable {
                 snapshotRefresh,
                 commitBroadcaster);
         options.setAppendEntriesExecutors(threads.senders());
-        boolean initialized;
+        options.setReplicatorBusy(node::isAnyReplicatorBusy);
+boolean initialized;
         try {
             NodeManager.getInstance().addAddress(self.getEndpoint());
             initialized = node.init(options);

@@ -59,8 +59,10 @@ public final class ReadBarrier {
         final List<Read> reads;
         final long giveUpNanos;
         long index;
+/** Whether later calls of {@link #confirmLead} may rely on this round. */
+boolean reusable = true;
 
-        Round(List<Read> reads, long giveUpNanos) {
+Round(List<Read> reads, long giveUpNanos) {
             this.reads = reads;
             this.giveUpNanos = giveUpNanos;
         }
@@ -202,7 +204,9 @@ public final class ReadBarrier {
             }
             running = null;
             failing = false;
-            answeredNanos = round.giveUpNanos - roundTimeoutNanos;
+            if (round.reusable) {
+answeredNanos = round.giveUpNanos - roundTimeoutNanos;
+}
             round.index = index;
             round.reads.removeIf(read -> !read.ofState && confirmed.add(read));
             behind.add(round);
@@ -254,8 +258,10 @@ public final class ReadBarrier {
     }
 
     /** A closed connection can lead to an early election. */
-    void forgetConfirmation() {
-        synchronized (lock) {
+    void forgetConfirmation() { synchronized (lock) {
+if (running != null) {
+running.reusable = false;
+}
             answeredNanos = System.nanoTime() - roundTimeoutNanos;
         }
     }

@@ -29,7 +29,7 @@ public final class SegmentedLog implements AutoCloseable {
 
     private static final int MAX_FRAME_PAYLOAD_BYTES = 8 << 20;
     /** Loss of the log's tail is detected unless the tail is younger than this. */
-    private static final long STABLE_MARK_PERIOD_MILLIS = 20;
+    private static final long STABLE_MARK_PERIOD_MILLIS = 100;
 
     private static final long CLOSE_SECONDS = 30;
     private static final long WRITE_SECONDS = 5;

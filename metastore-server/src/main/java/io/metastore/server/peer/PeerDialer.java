@@ -4,7 +4,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.internal.remote.HostLookup;
 import io.metastore.server.config.HostPort;
 import io.metastore.server.tls.PeerClientTls;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslHandler;
@@ -36,7 +35,7 @@ public final class PeerDialer {
                 HostPort target = HostPort.of(url).orElseThrow();
                 List<InetAddress> addresses = List.of(InetAddress.getAllByName(target.host()));
                 SslHandler handler = "https".equals(url.getScheme())
-                        ? tls.newHandler(ByteBufAllocator.DEFAULT, target.host(), target.port())
+                        ? tls.newHandler(PeerLoop.BUFFERS, target.host(), target.port())
                         : null;
                 loop.execute(new Attempt(target, addresses.iterator(), handler, loop, connected, failed)::tryNext);
             } catch (UnknownHostException | RuntimeException failure) {
@@ -61,7 +60,7 @@ public final class PeerDialer {
                 fail(noSocket);
                 return;
             }
-            channel.config()
+            channel.config().setAllocator(PeerLoop.BUFFERS)
                     .setConnectTimeoutMillis(PeerStream.CONNECT_TIMEOUT_MILLIS)
                     .setOption(ChannelOption.TCP_NODELAY, true);
             loop.events().register(channel);

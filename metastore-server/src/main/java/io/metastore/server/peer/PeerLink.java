@@ -68,6 +68,7 @@ final class PeerLink implements AutoCloseable {
     private boolean hasFailed;
     private int attempts;
     private int doublings;
+private int connectDoublings;
     private long tryAtNanos = System.nanoTime();
     private long sinceNanos = System.nanoTime();
 
@@ -134,7 +135,9 @@ final class PeerLink implements AutoCloseable {
                 checkLiveness(nowNanos);
             } else if (connections.isEmpty()) {
                 connectIfDue();
-            } else if (nowNanos - sinceNanos > Math.max(MIN_CONNECT_NANOS, silenceNanos)) {
+            } else if (nowNanos - sinceNanos > (Math.max(MIN_CONNECT_NANOS, silenceNanos) << connectDoublings)) {
+// On an overloaded machine, every TLS handshake could exceed a fixed timeout.
+connectDoublings = Math.min(MAX_DOUBLINGS, connectDoublings + 1);
                 end("connect timed out");
             }
         }
@@ -227,6 +230,7 @@ final class PeerLink implements AutoCloseable {
             return;
         }
         attempts = 0;
+connectDoublings = 0;
         log.connected(connection.url, connection.grpc ? "grpc" : "framed");
         up = true;
         traffic.connected();

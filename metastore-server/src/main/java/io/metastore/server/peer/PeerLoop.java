@@ -1,5 +1,7 @@
 package io.metastore.server.peer;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -23,7 +25,10 @@ import java.util.concurrent.TimeUnit;
 
 /** The event loop of all peer connections. With one thread, a message can trigger the next without a hand-off. */
 final class PeerLoop implements AutoCloseable {
-    private static final long IDLE_SECONDS = 5;
+    /** Pooled like gRPC's allocator, so that the JIT compiles only one kind of buffer. One arena of 512 KiB chunks. */
+static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(true, 1, 1, 8192, 6, 64, 16, false);
+
+private static final long IDLE_SECONDS = 5;
 
     private final boolean epoll = Epoll.isAvailable();
     private final EventLoopGroup group;

@@ -10,12 +10,16 @@ import io.metastore.storage.state.CommandCodec;
 import io.metastore.storage.state.EntryCommands;
 import io.metastore.storage.state.UnreadableEntryException;
 import java.nio.ByteBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Handles forwarded proposals on the leader. Parses each entry first, because a malformed one would stop every member.
  */
 public final class ProposalService implements PeerNetwork.Handler {
-    static final String METHOD = "Propose";
+    private static final Logger LOG = LoggerFactory.getLogger(ProposalService.class);
+
+static final String METHOD = "Propose";
 
     private final RaftNode raft;
     private final int maxEntryBytes;
@@ -60,14 +64,19 @@ public final class ProposalService implements PeerNetwork.Handler {
         try {
             entry = CommandCodec.decode(ByteBuffer.wrap(body));
         } catch (UnreadableEntryException unreadable) {
-            reply.failed(new PeerException(PeerException.Kind.BUSY, String.valueOf(unreadable.getMessage())));
+            reject(from, String.valueOf(unreadable.getMessage()), reply);
             return;
         }
         if (entry.memberId() != from || entry.commands().isEmpty()) {
-            reply.failed(
-                    new PeerException(PeerException.Kind.BUSY, "not an entry of member " + Long.toHexString(from)));
+            reject(from, "the entry is empty or belongs to another member", reply);
             return;
         }
         raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
     }
+
+/** Fails the write without effect. Unlike BUSY, the follower does not retry this. */
+private static void reject(long from, String reason, PeerTransport.Reply reply) {
+LOG.warn("rejected a forwarded proposal from={} reason={}", Long.toHexString(from), reason);
+reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.TOO_MANY_REQUESTS.name()));
+}
 }

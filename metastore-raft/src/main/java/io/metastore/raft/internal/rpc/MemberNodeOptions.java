@@ -6,6 +6,7 @@ import io.metastore.raft.internal.runtime.PeerProgress;
 import io.metastore.raft.internal.workaround.CommitIndexBroadcaster;
 import io.metastore.raft.internal.workaround.InstallSnapshotBackoff;
 import io.metastore.raft.internal.workaround.SnapshotRefresh;
+import java.util.function.BooleanSupplier;
 
 /** Node options that carry the member's transport, because jraft has one RPC factory per JVM. */
 public final class MemberNodeOptions extends NodeOptions {
@@ -17,6 +18,7 @@ public final class MemberNodeOptions extends NodeOptions {
     private final InstallSnapshotBackoff snapshots;
     private final SnapshotRefresh refresh;
     private final CommitIndexBroadcaster commits;
+private BooleanSupplier replicatorBusy = () -> false;
 
     public MemberNodeOptions(
             long self,
@@ -77,4 +79,13 @@ public final class MemberNodeOptions extends NodeOptions {
     CommitIndexBroadcaster commits() {
         return commits;
     }
+
+/** While this is true, a response could block, and is not handled on the transport's thread. */
+public void setReplicatorBusy(BooleanSupplier busy) {
+replicatorBusy = busy;
+}
+
+BooleanSupplier replicatorBusy() {
+return replicatorBusy;
+}
 }

@@ -32,6 +32,7 @@ import io.metastore.raft.internal.workaround.FastFailover;
 import io.metastore.raft.internal.workaround.FollowerReadIndexPolicy;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -60,6 +61,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private final ScheduledExecutorService timer;
     private final Map<String, RpcProcessor<? extends Message>> processors;
     private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
+private final Set<Long> down = ConcurrentHashMap.newKeySet();
 
     /**
      * @param inline whether short requests may run on the transport's thread
@@ -241,12 +243,21 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
 
     @Override
     public void disconnected(String from) {
-        connections.remove(from);
-        onDisconnect.run();
+        PeerConnection closed = connections.remove(from);
+onDisconnect.run();
+if (closed != null && !closed.inOrder.isIdle()) {
+try {
+// The queued requests of a dead leader restart the election timer, so report it again after them.
+closed.inOrder.execute(() -> down.forEach(failover::memberDown));
+} catch (RejectedExecutionException e) {
+// The next refused connection reports it too.
+}
+}
     }
 
     @Override
     public void memberUp(long member) {
+down.remove(member);
         try {
             executor.execute(() -> node.resumeReplication(PeerIds.of(member)));
         } catch (RejectedExecutionException e) {
@@ -256,7 +267,8 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
 
     @Override
     public void memberDown(long member) {
-        failover.memberDown(member);
+        down.add(member);
+failover.memberDown(member);
     }
 
     @Override

@@ -32,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Sends jraft's RPCs over the member's peer transport. */
@@ -43,7 +44,8 @@ public final class TransportRpcClient implements RpcClient {
     private @Nullable InstallSnapshotBackoff snapshots;
     private @Nullable SnapshotRefresh refresh;
     private @Nullable CommitIndexBroadcaster commits;
-    private boolean answersOnOwnThreads;
+    private BooleanSupplier replicatorBusy = () -> false;
+private boolean answersOnOwnThreads;
     private long heartbeatTimeoutMillis;
 
     @Override
@@ -56,6 +58,7 @@ public final class TransportRpcClient implements RpcClient {
         snapshots = member.snapshots();
         refresh = member.refresh();
         commits = member.commits();
+replicatorBusy = member.replicatorBusy();
         answersOnOwnThreads = member.transport().hasOwnThreads();
         return true;
     }
@@ -164,7 +167,7 @@ public final class TransportRpcClient implements RpcClient {
                 method,
                 ended,
                 executor == null ? Runnable::run : executor,
-                answersOnOwnThreads && PeerMethods.isShort(message, body.length));
+                answersOnOwnThreads && PeerMethods.isShort(message, body.length), replicatorBusy);
         if (PeerMethods.goesWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
             if (request instanceof AppendEntriesRequest append) {
@@ -216,13 +219,12 @@ public final class TransportRpcClient implements RpcClient {
             PeerMethods.Method method,
             InvokeCallback callback,
             Executor executor,
-            boolean atOnce)
+            boolean atOnce, BooleanSupplier replicatorBusy)
             implements PeerTransport.Reply {
 
         @Override
         public void answered(byte[] body) {
-            if (atOnce) {
-                read(body);
+            if (atOnce && !replicatorBusy.getAsBoolean()) { read(body);
             } else {
                 run(() -> read(body));
             }

@@ -1,6 +1,7 @@
 package io.metastore.raft.internal.workaround;
 
 import com.alipay.sofa.jraft.core.Scheduler;
+import com.alipay.sofa.jraft.util.ThreadPoolsFactory;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -10,10 +11,12 @@ import java.util.concurrent.TimeUnit;
  * to a heartbeat interval expire on a common grid, so one wake-up serves all followers.
  */
 final class HeartbeatScheduler implements Scheduler {
-    private final ScheduledExecutorService loop;
+    private final PatchedNode node;
+private final ScheduledExecutorService loop;
     private final long intervalNanos;
 
-    HeartbeatScheduler(ScheduledExecutorService loop, long intervalMillis) {
+    HeartbeatScheduler(PatchedNode node, ScheduledExecutorService loop, long intervalMillis) {
+this.node = node;
         this.loop = loop;
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis);
     }
@@ -24,7 +27,16 @@ final class HeartbeatScheduler implements Scheduler {
         if (nanos > 0 && nanos <= intervalNanos) {
             nanos = intervalNanos - Math.floorMod(System.nanoTime(), intervalNanos);
         }
-        return loop.schedule(task, nanos, TimeUnit.NANOSECONDS);
+        return loop.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
+}
+
+/** The task takes its replicator's lock, for which the loop must not wait. */
+private void run(Runnable task) {
+if (node.isAnyReplicatorBusy()) {
+var unused = ThreadPoolsFactory.runInThread(node.getGroupId(), task);
+} else {
+task.run();
+}
     }
 
     @Override

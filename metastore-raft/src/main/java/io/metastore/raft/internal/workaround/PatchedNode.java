@@ -18,6 +18,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
+import com.alipay.sofa.jraft.util.ThreadId;
 import com.google.protobuf.Message;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -86,7 +87,7 @@ public final class PatchedNode extends NodeImpl {
     /** Runs the heartbeat timers of future replicators on {@code loop}. */
     public void scheduleHeartbeatsOn(ScheduledExecutorService loop) {
         ReplicatorOptions options = internals.replicatorOptions();
-        options.setTimerManager(new HeartbeatScheduler(loop, options.getDynamicHeartBeatTimeoutMs()));
+        options.setTimerManager(new HeartbeatScheduler(this, loop, options.getDynamicHeartBeatTimeoutMs()));
     }
 
     /** Starts replicating to a member that was unreachable, which jraft retries only twice per election timeout. */
@@ -96,9 +97,19 @@ public final class PatchedNode extends NodeImpl {
         }
     }
 
-    /** Runs a task under the read lock, unless that requires waiting. Elections hold the lock across an fsync. */
+    /** Whether a replicator's lock is held. That of a lagging follower is held across disk reads. */
+public boolean isAnyReplicatorBusy() {
+for (ThreadId replicator : internals.replicators().listReplicators()) {
+if (replicator.isLocked()) {
+return true;
+}
+}
+return false;
+}
+
+/** Runs a task under the read lock, unless that requires waiting. Elections hold the lock across an fsync. */
     public boolean tryShared(Runnable task) {
-        if (!readLock.tryLock()) {
+        if (isAnyReplicatorBusy() || !readLock.tryLock()) {
             return false;
         }
         try {

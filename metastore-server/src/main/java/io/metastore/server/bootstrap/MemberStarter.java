@@ -69,7 +69,7 @@ import org.slf4j.LoggerFactory;
 final class MemberStarter {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStarter.class);
     private static final Duration WAIT_LOG_INTERVAL = Duration.ofSeconds(10);
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(20);
+    
     private static final long RAFT_SNAPSHOT_BYTES = 256L << 20;
     /** An apply that takes this long is a large request, not a batch of small ones. */
     private static final Duration LONG_APPLY = Duration.ofMillis(200);
@@ -231,7 +231,6 @@ final class MemberStarter {
                 dialer,
                 threads.pool("peer-names", 1, NAME_LOOKUP_QUEUE),
                 threads.prefix(),
-                threads.timer(),
                 caughtUp,
                 this::removed,
                 dataLossDetector));
@@ -442,8 +441,7 @@ final class MemberStarter {
                 config.maxRequestBytes(),
                 threads.replies(),
                 config.requestTimeout(),
-                metrics));
-        threads.repeat(RETRY_PAUSE, proposer::retryParked);
+                metrics, threads.timer()));
         threads.repeat(Duration.ofMillis(500), () -> proposer.expire(System.nanoTime()));
         ProposalService.register(raft, peers, config.maxRequestBytes());
         return proposer;

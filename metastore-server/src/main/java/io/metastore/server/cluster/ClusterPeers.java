@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +56,7 @@ public final class ClusterPeers {
             PeerDialer dialer,
             Executor blocking,
             String threadPrefix,
-            ScheduledExecutorService timer,
+            
             CompletableFuture<Void> caughtUp,
             Runnable onRemoved,
             DataLossDetector dataLoss)

@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -39,7 +40,9 @@ public final class Proposer implements AutoCloseable {
     /** etcd's bound between committed and applied index before it refuses (etcd: maxGapBetweenApplyAndCommitIndex). */
     private static final long MAX_GAP_ENTRIES = 5000;
 
-    private final RaftNode raft;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(10);
+
+private final RaftNode raft;
     private final PeerNetwork peers;
     private final OwnProposals own;
     private final TimeoutCause timeouts;
@@ -54,6 +57,7 @@ public final class Proposer implements AutoCloseable {
     private volatile boolean closed;
     private final LongAdder failures = new LongAdder();
     private final RequestMetrics metrics;
+private final RetryTimer retries;
 
     /**
      * @param firstSequence where this process starts numbering its entries; random, so that no other run of this member used it
@@ -69,7 +73,7 @@ public final class Proposer implements AutoCloseable {
             int maxRequestBytes,
             LoopContext shared,
             Duration requestTimeout,
-            RequestMetrics metrics) {
+            RequestMetrics metrics, ScheduledExecutorService timer) {
         this.metrics = metrics;
         this.raft = raft;
         this.peers = peers;
@@ -80,6 +84,7 @@ public final class Proposer implements AutoCloseable {
         this.maxRequestBytes = maxRequestBytes;
         this.shared = shared;
         this.timeoutNanos = requestTimeout.toNanos();
+this.retries = new RetryTimer(timer, RETRY_PAUSE, this::retryParked);
     }
 
     /** Any thread; the listener is called on the calling event loop, or on the shared context. */
@@ -202,14 +207,20 @@ public final class Proposer implements AutoCloseable {
         return failures.sum();
     }
 
-    /** Retries proposals that wait for a leader. Called after an election and periodically. */
-    public void retryParked() {
+    private void park(CommandProposal proposal) {
+parked.add(proposal);
+retries.arm();
+}
+
+/** Retries proposals that wait for a leader or for its capacity. */
+void retryParked() {
         if (parked.isEmpty()) {
             return;
         }
         if (!raft.leadership().hasLeader()) {
             forgetParked();
-            return;
+retries.arm();
+return;
         }
         for (int left = parked.size(); left > 0; left--) {
             CommandProposal next = parked.poll();
@@ -273,7 +284,7 @@ public final class Proposer implements AutoCloseable {
         } else if (leadership.hasLeader()) {
             forward(proposal, leadership.leaderMemberId());
         } else {
-            parked.add(proposal);
+            park(proposal);
         }
     }
 
@@ -289,7 +300,7 @@ public final class Proposer implements AutoCloseable {
 
     private void notProposed(CommandProposal proposal, PeerException why) {
         switch (why.kind()) {
-            case NOT_SENT, NOT_LEADER -> parked.add(proposal);
+            case NOT_SENT, NOT_LEADER -> park(proposal);
             case BUSY -> retryWhenBusy(proposal);
             case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(why.etcdError(), EtcdError.TIMEOUT));
             case UNKNOWN -> LOG.debug("the outcome of a forwarded proposal is unknown", why);
@@ -302,7 +313,7 @@ public final class Proposer implements AutoCloseable {
             switch (refused.reason()) {
                 case NOT_LEADER -> {
                     own.add(proposal);
-                    parked.add(proposal);
+                    park(proposal);
                 }
                 case BUSY -> retryWhenBusy(proposal);
                 case TIMEOUT -> refuse(proposal, EtcdError.TIMEOUT);
@@ -320,7 +331,7 @@ public final class Proposer implements AutoCloseable {
         boolean hasTime = System.nanoTime() - proposal.startNanos() < timeoutNanos * 3 / 4;
         if (hasTime && (own.contains(proposal) || own.hasRoomFor(proposal))) {
             own.add(proposal);
-            parked.add(proposal);
+            park(proposal);
         } else {
             refuse(proposal, EtcdError.TOO_MANY_REQUESTS);
         }

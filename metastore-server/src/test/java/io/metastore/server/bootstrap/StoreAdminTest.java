@@ -24,6 +24,7 @@ import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.DiskSpaceException;
 import io.metastore.storage.state.StateMachine;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +65,7 @@ class StoreAdminTest {
                             1 << 20,
                             LoopContext.shared(Runnable::run),
                             BOUND,
-                            metrics)) {
+                            metrics, GlobalEventExecutor.INSTANCE)) {
                 Eventually.await(BOUND, () -> "an entry is applied", () -> raft.appliedIndex() > 1);
                 proposer.submit(new Command.Put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k"))

@@ -18,6 +18,7 @@ import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,7 +65,7 @@ class ProposerTest {
                 2 * MIB,
                 LoopContext.shared(Runnable::run),
                 TIMEOUT,
-                metrics);
+                metrics, GlobalEventExecutor.INSTANCE);
     }
 
     @Test

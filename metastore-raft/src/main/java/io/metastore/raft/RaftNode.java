@@ -255,7 +255,7 @@ public final class RaftNode implements AutoCloseable {
                 commitBroadcaster);
         options.setAppendEntriesExecutors(threads.senders());
         options.setReplicatorBusy(node::isAnyReplicatorBusy);
-boolean initialized;
+        boolean initialized;
         try {
             NodeManager.getInstance().addAddress(self.getEndpoint());
             initialized = node.init(options);

@@ -59,10 +59,10 @@ public final class ReadBarrier {
         final List<Read> reads;
         final long giveUpNanos;
         long index;
-/** Whether later calls of {@link #confirmLead} may rely on this round. */
-boolean reusable = true;
+        /** Whether later calls of {@link #confirmLead} may rely on this round. */
+        boolean reusable = true;
 
-Round(List<Read> reads, long giveUpNanos) {
+        Round(List<Read> reads, long giveUpNanos) {
             this.reads = reads;
             this.giveUpNanos = giveUpNanos;
         }
@@ -205,8 +205,8 @@ Round(List<Read> reads, long giveUpNanos) {
             running = null;
             failing = false;
             if (round.reusable) {
-answeredNanos = round.giveUpNanos - roundTimeoutNanos;
-}
+                answeredNanos = round.giveUpNanos - roundTimeoutNanos;
+            }
             round.index = index;
             round.reads.removeIf(read -> !read.ofState && confirmed.add(read));
             behind.add(round);
@@ -258,10 +258,11 @@ answeredNanos = round.giveUpNanos - roundTimeoutNanos;
     }
 
     /** A closed connection can lead to an early election. */
-    void forgetConfirmation() { synchronized (lock) {
-if (running != null) {
-running.reusable = false;
-}
+    void forgetConfirmation() {
+        synchronized (lock) {
+            if (running != null) {
+                running.reusable = false;
+            }
             answeredNanos = System.nanoTime() - roundTimeoutNanos;
         }
     }

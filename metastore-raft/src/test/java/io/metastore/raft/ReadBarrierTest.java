@@ -317,16 +317,16 @@ class ReadBarrierTest {
         assertThat(other).isCompletedExceptionally();
     }
 
-@Test
-void confirmationIsNotReusedAfterADisconnect() {
-barrier.confirmLead(() -> {}, why -> {});
-barrier.forgetConfirmation();
-quorum.asked.get(0).found.accept(10);
-barrier.confirmLead(() -> {}, why -> {});
-quorum.asked.get(1).found.accept(10);
-barrier.forgetConfirmation();
-barrier.confirmLead(() -> {}, why -> {});
+    @Test
+    void confirmationIsNotReusedAfterADisconnect() {
+        barrier.confirmLead(() -> {}, why -> {});
+        barrier.forgetConfirmation();
+        quorum.asked.get(0).found.accept(10);
+        barrier.confirmLead(() -> {}, why -> {});
+        quorum.asked.get(1).found.accept(10);
+        barrier.forgetConfirmation();
+        barrier.confirmLead(() -> {}, why -> {});
 
-assertThat(quorum.asked).hasSize(3);
-}
+        assertThat(quorum.asked).hasSize(3);
+    }
 }

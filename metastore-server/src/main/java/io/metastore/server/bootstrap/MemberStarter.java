@@ -69,7 +69,7 @@ import org.slf4j.LoggerFactory;
 final class MemberStarter {
     private static final Logger LOG = LoggerFactory.getLogger(MemberStarter.class);
     private static final Duration WAIT_LOG_INTERVAL = Duration.ofSeconds(10);
-    
+
     private static final long RAFT_SNAPSHOT_BYTES = 256L << 20;
     /** An apply that takes this long is a large request, not a batch of small ones. */
     private static final Duration LONG_APPLY = Duration.ofMillis(200);
@@ -441,7 +441,8 @@ final class MemberStarter {
                 config.maxRequestBytes(),
                 threads.replies(),
                 config.requestTimeout(),
-                metrics, threads.timer()));
+                metrics,
+                threads.timer()));
         threads.repeat(Duration.ofMillis(500), () -> proposer.expire(System.nanoTime()));
         ProposalService.register(raft, peers, config.maxRequestBytes());
         return proposer;

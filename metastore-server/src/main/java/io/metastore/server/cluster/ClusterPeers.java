@@ -56,7 +56,6 @@ public final class ClusterPeers {
             PeerDialer dialer,
             Executor blocking,
             String threadPrefix,
-            
             CompletableFuture<Void> caughtUp,
             Runnable onRemoved,
             DataLossDetector dataLoss)

@@ -60,7 +60,8 @@ public final class PeerDialer {
                 fail(noSocket);
                 return;
             }
-            channel.config().setAllocator(PeerLoop.BUFFERS)
+            channel.config()
+                    .setAllocator(PeerLoop.BUFFERS)
                     .setConnectTimeoutMillis(PeerStream.CONNECT_TIMEOUT_MILLIS)
                     .setOption(ChannelOption.TCP_NODELAY, true);
             loop.events().register(channel);

@@ -68,7 +68,7 @@ final class PeerLink implements AutoCloseable {
     private boolean hasFailed;
     private int attempts;
     private int doublings;
-private int connectDoublings;
+    private int connectDoublings;
     private long tryAtNanos = System.nanoTime();
     private long sinceNanos = System.nanoTime();
 
@@ -136,8 +136,8 @@ private int connectDoublings;
             } else if (connections.isEmpty()) {
                 connectIfDue();
             } else if (nowNanos - sinceNanos > (Math.max(MIN_CONNECT_NANOS, silenceNanos) << connectDoublings)) {
-// On an overloaded machine, every TLS handshake could exceed a fixed timeout.
-connectDoublings = Math.min(MAX_DOUBLINGS, connectDoublings + 1);
+                // On an overloaded machine, every TLS handshake could exceed a fixed timeout.
+                connectDoublings = Math.min(MAX_DOUBLINGS, connectDoublings + 1);
                 end("connect timed out");
             }
         }
@@ -230,7 +230,7 @@ connectDoublings = Math.min(MAX_DOUBLINGS, connectDoublings + 1);
             return;
         }
         attempts = 0;
-connectDoublings = 0;
+        connectDoublings = 0;
         log.connected(connection.url, connection.grpc ? "grpc" : "framed");
         up = true;
         traffic.connected();

@@ -26,9 +26,9 @@ import java.util.concurrent.TimeUnit;
 /** The event loop of all peer connections. With one thread, a message can trigger the next without a hand-off. */
 final class PeerLoop implements AutoCloseable {
     /** Pooled like gRPC's allocator, so that the JIT compiles only one kind of buffer. One arena of 512 KiB chunks. */
-static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(true, 1, 1, 8192, 6, 64, 16, false);
+    static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(true, 1, 1, 8192, 6, 64, 16, false);
 
-private static final long IDLE_SECONDS = 5;
+    private static final long IDLE_SECONDS = 5;
 
     private final boolean epoll = Epoll.isAvailable();
     private final EventLoopGroup group;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 public final class ProposalService implements PeerNetwork.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(ProposalService.class);
 
-static final String METHOD = "Propose";
+    static final String METHOD = "Propose";
 
     private final RaftNode raft;
     private final int maxEntryBytes;
@@ -74,9 +74,9 @@ static final String METHOD = "Propose";
         raft.propose(new ForwardedProposal(ByteBuffer.wrap(body), entry.commands(), Proposal.ANY_TERM, reply));
     }
 
-/** Fails the write without effect. Unlike BUSY, the follower does not retry this. */
-private static void reject(long from, String reason, PeerTransport.Reply reply) {
-LOG.warn("rejected a forwarded proposal from={} reason={}", Long.toHexString(from), reason);
-reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.TOO_MANY_REQUESTS.name()));
-}
+    /** Fails the write without effect. Unlike BUSY, the follower does not retry this. */
+    private static void reject(long from, String reason, PeerTransport.Reply reply) {
+        LOG.warn("rejected a forwarded proposal from={} reason={}", Long.toHexString(from), reason);
+        reply.failed(new PeerException(PeerException.Kind.ETCD_ERROR, EtcdError.TOO_MANY_REQUESTS.name()));
+    }
 }

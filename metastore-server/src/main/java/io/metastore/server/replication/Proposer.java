@@ -42,7 +42,7 @@ public final class Proposer implements AutoCloseable {
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(10);
 
-private final RaftNode raft;
+    private final RaftNode raft;
     private final PeerNetwork peers;
     private final OwnProposals own;
     private final TimeoutCause timeouts;
@@ -57,7 +57,7 @@ private final RaftNode raft;
     private volatile boolean closed;
     private final LongAdder failures = new LongAdder();
     private final RequestMetrics metrics;
-private final RetryTimer retries;
+    private final RetryTimer retries;
 
     /**
      * @param firstSequence where this process starts numbering its entries; random, so that no other run of this member used it
@@ -73,7 +73,8 @@ private final RetryTimer retries;
             int maxRequestBytes,
             LoopContext shared,
             Duration requestTimeout,
-            RequestMetrics metrics, ScheduledExecutorService timer) {
+            RequestMetrics metrics,
+            ScheduledExecutorService timer) {
         this.metrics = metrics;
         this.raft = raft;
         this.peers = peers;
@@ -84,7 +85,7 @@ private final RetryTimer retries;
         this.maxRequestBytes = maxRequestBytes;
         this.shared = shared;
         this.timeoutNanos = requestTimeout.toNanos();
-this.retries = new RetryTimer(timer, RETRY_PAUSE, this::retryParked);
+        this.retries = new RetryTimer(timer, RETRY_PAUSE, this::retryParked);
     }
 
     /** Any thread; the listener is called on the calling event loop, or on the shared context. */
@@ -208,19 +209,19 @@ this.retries = new RetryTimer(timer, RETRY_PAUSE, this::retryParked);
     }
 
     private void park(CommandProposal proposal) {
-parked.add(proposal);
-retries.arm();
-}
+        parked.add(proposal);
+        retries.arm();
+    }
 
-/** Retries proposals that wait for a leader or for its capacity. */
-void retryParked() {
+    /** Retries proposals that wait for a leader or for its capacity. */
+    void retryParked() {
         if (parked.isEmpty()) {
             return;
         }
         if (!raft.leadership().hasLeader()) {
             forgetParked();
-retries.arm();
-return;
+            retries.arm();
+            return;
         }
         for (int left = parked.size(); left > 0; left--) {
             CommandProposal next = parked.poll();

@@ -65,7 +65,8 @@ class StoreAdminTest {
                             1 << 20,
                             LoopContext.shared(Runnable::run),
                             BOUND,
-                            metrics, GlobalEventExecutor.INSTANCE)) {
+                            metrics,
+                            GlobalEventExecutor.INSTANCE)) {
                 Eventually.await(BOUND, () -> "an entry is applied", () -> raft.appliedIndex() > 1);
                 proposer.submit(new Command.Put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k"))

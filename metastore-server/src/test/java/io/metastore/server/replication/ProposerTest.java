@@ -65,7 +65,8 @@ class ProposerTest {
                 2 * MIB,
                 LoopContext.shared(Runnable::run),
                 TIMEOUT,
-                metrics, GlobalEventExecutor.INSTANCE);
+                metrics,
+                GlobalEventExecutor.INSTANCE);
     }
 
     @Test

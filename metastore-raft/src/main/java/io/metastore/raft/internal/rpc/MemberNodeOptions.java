@@ -18,7 +18,7 @@ public final class MemberNodeOptions extends NodeOptions {
     private final InstallSnapshotBackoff snapshots;
     private final SnapshotRefresh refresh;
     private final CommitIndexBroadcaster commits;
-private BooleanSupplier replicatorBusy = () -> false;
+    private BooleanSupplier replicatorBusy = () -> false;
 
     public MemberNodeOptions(
             long self,
@@ -80,12 +80,12 @@ private BooleanSupplier replicatorBusy = () -> false;
         return commits;
     }
 
-/** While this is true, a response could block, and is not handled on the transport's thread. */
-public void setReplicatorBusy(BooleanSupplier busy) {
-replicatorBusy = busy;
-}
+    /** While this is true, a response could block, and is not handled on the transport's thread. */
+    public void setReplicatorBusy(BooleanSupplier busy) {
+        replicatorBusy = busy;
+    }
 
-BooleanSupplier replicatorBusy() {
-return replicatorBusy;
-}
+    BooleanSupplier replicatorBusy() {
+        return replicatorBusy;
+    }
 }

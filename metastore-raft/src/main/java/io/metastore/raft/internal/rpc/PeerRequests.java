@@ -61,7 +61,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     private final ScheduledExecutorService timer;
     private final Map<String, RpcProcessor<? extends Message>> processors;
     private final Map<String, PeerConnection> connections = new ConcurrentHashMap<>();
-private final Set<Long> down = ConcurrentHashMap.newKeySet();
+    private final Set<Long> down = ConcurrentHashMap.newKeySet();
 
     /**
      * @param inline whether short requests may run on the transport's thread
@@ -244,20 +244,20 @@ private final Set<Long> down = ConcurrentHashMap.newKeySet();
     @Override
     public void disconnected(String from) {
         PeerConnection closed = connections.remove(from);
-onDisconnect.run();
-if (closed != null && !closed.inOrder.isIdle()) {
-try {
-// The queued requests of a dead leader restart the election timer, so report it again after them.
-closed.inOrder.execute(() -> down.forEach(failover::memberDown));
-} catch (RejectedExecutionException e) {
-// The next refused connection reports it too.
-}
-}
+        onDisconnect.run();
+        if (closed != null && !closed.inOrder.isIdle()) {
+            try {
+                // The queued requests of a dead leader restart the election timer, so report it again after them.
+                closed.inOrder.execute(() -> down.forEach(failover::memberDown));
+            } catch (RejectedExecutionException e) {
+                // The next refused connection reports it too.
+            }
+        }
     }
 
     @Override
     public void memberUp(long member) {
-down.remove(member);
+        down.remove(member);
         try {
             executor.execute(() -> node.resumeReplication(PeerIds.of(member)));
         } catch (RejectedExecutionException e) {
@@ -268,7 +268,7 @@ down.remove(member);
     @Override
     public void memberDown(long member) {
         down.add(member);
-failover.memberDown(member);
+        failover.memberDown(member);
     }
 
     @Override

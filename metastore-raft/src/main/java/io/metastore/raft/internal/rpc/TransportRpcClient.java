@@ -45,7 +45,7 @@ public final class TransportRpcClient implements RpcClient {
     private @Nullable SnapshotRefresh refresh;
     private @Nullable CommitIndexBroadcaster commits;
     private BooleanSupplier replicatorBusy = () -> false;
-private boolean answersOnOwnThreads;
+    private boolean answersOnOwnThreads;
     private long heartbeatTimeoutMillis;
 
     @Override
@@ -58,7 +58,7 @@ private boolean answersOnOwnThreads;
         snapshots = member.snapshots();
         refresh = member.refresh();
         commits = member.commits();
-replicatorBusy = member.replicatorBusy();
+        replicatorBusy = member.replicatorBusy();
         answersOnOwnThreads = member.transport().hasOwnThreads();
         return true;
     }
@@ -167,7 +167,8 @@ replicatorBusy = member.replicatorBusy();
                 method,
                 ended,
                 executor == null ? Runnable::run : executor,
-                answersOnOwnThreads && PeerMethods.isShort(message, body.length), replicatorBusy);
+                answersOnOwnThreads && PeerMethods.isShort(message, body.length),
+                replicatorBusy);
         if (PeerMethods.goesWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
             if (request instanceof AppendEntriesRequest append) {
@@ -219,12 +220,14 @@ replicatorBusy = member.replicatorBusy();
             PeerMethods.Method method,
             InvokeCallback callback,
             Executor executor,
-            boolean atOnce, BooleanSupplier replicatorBusy)
+            boolean atOnce,
+            BooleanSupplier replicatorBusy)
             implements PeerTransport.Reply {
 
         @Override
         public void answered(byte[] body) {
-            if (atOnce && !replicatorBusy.getAsBoolean()) { read(body);
+            if (atOnce && !replicatorBusy.getAsBoolean()) {
+                read(body);
             } else {
                 run(() -> read(body));
             }

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
  */
 final class HeartbeatScheduler implements Scheduler {
     private final PatchedNode node;
-private final ScheduledExecutorService loop;
+    private final ScheduledExecutorService loop;
     private final long intervalNanos;
 
     HeartbeatScheduler(PatchedNode node, ScheduledExecutorService loop, long intervalMillis) {
-this.node = node;
+        this.node = node;
         this.loop = loop;
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis);
     }
@@ -28,15 +28,15 @@ this.node = node;
             nanos = intervalNanos - Math.floorMod(System.nanoTime(), intervalNanos);
         }
         return loop.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
-}
+    }
 
-/** The task takes its replicator's lock, for which the loop must not wait. */
-private void run(Runnable task) {
-if (node.isAnyReplicatorBusy()) {
-var unused = ThreadPoolsFactory.runInThread(node.getGroupId(), task);
-} else {
-task.run();
-}
+    /** The task takes its replicator's lock, for which the loop must not wait. */
+    private void run(Runnable task) {
+        if (node.isAnyReplicatorBusy()) {
+            var unused = ThreadPoolsFactory.runInThread(node.getGroupId(), task);
+        } else {
+            task.run();
+        }
     }
 
     @Override

@@ -98,16 +98,16 @@ public final class PatchedNode extends NodeImpl {
     }
 
     /** Whether a replicator's lock is held. That of a lagging follower is held across disk reads. */
-public boolean isAnyReplicatorBusy() {
-for (ThreadId replicator : internals.replicators().listReplicators()) {
-if (replicator.isLocked()) {
-return true;
-}
-}
-return false;
-}
+    public boolean isAnyReplicatorBusy() {
+        for (ThreadId replicator : internals.replicators().listReplicators()) {
+            if (replicator.isLocked()) {
+                return true;
+            }
+        }
+        return false;
+    }
 
-/** Runs a task under the read lock, unless that requires waiting. Elections hold the lock across an fsync. */
+    /** Runs a task under the read lock, unless that requires waiting. Elections hold the lock across an fsync. */
     public boolean tryShared(Runnable task) {
         if (isAnyReplicatorBusy() || !readLock.tryLock()) {
             return false;

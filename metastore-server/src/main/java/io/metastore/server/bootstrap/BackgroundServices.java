@@ -7,6 +7,7 @@ import io.metastore.server.cluster.InboundPartitionDetector;
 import io.metastore.server.cluster.LeadershipTransfer;
 import io.metastore.server.cluster.Membership;
 import io.metastore.server.cluster.MembershipKeeper;
+import io.metastore.server.cluster.PeerStatus;
 import io.metastore.server.cluster.SelfPromotion;
 import io.metastore.server.compaction.AutoCompactor;
 import io.metastore.server.compaction.Defragmenter;
@@ -20,11 +21,11 @@ import io.metastore.server.corruption.CorruptionMonitor;
 import io.metastore.server.corruption.PeerHashes;
 import io.metastore.server.data.SpaceAlarm;
 import io.metastore.server.data.SpaceGuard;
-import io.metastore.server.lease.LargeLeases;
 import io.metastore.server.lease.LeaderLeases;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.lease.RaftLeader;
 import io.metastore.server.memory.HeapSpaceGuard;
+import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.PeerMetrics;
 import io.metastore.server.peer.PeerNetwork;
@@ -32,6 +33,7 @@ import io.metastore.server.peer.RoundTrips;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.lease.ExpiryQueue;
+import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
@@ -41,7 +43,7 @@ import java.util.function.BooleanSupplier;
 
 /** A member's background services: membership changes, leadership transfer, lease expiry and the space alarm. */
 record BackgroundServices(
-        Membership membership, LeadershipTransfer handover, LeaseKeeper keeper, LeaderLeases leases, SpaceAlarm space) {
+        Membership membership, LeadershipTransfer handover, LeaseKeeper keeper, LeaderLeases leases, SpaceAlarm space, ClusterLimits limits) {
     private static final Duration MEMBERSHIP_INTERVAL = Duration.ofMillis(100);
     /** Short, because replicated writes fill the heap of an in-memory engine quickly. */
     private static final Duration SPACE_ALARM_INTERVAL = Duration.ofMillis(100);
@@ -60,10 +62,11 @@ record BackgroundServices(
         Proposer proposer = replica.proposer();
         RoundTrips roundTrips = new PeerMetrics(metrics, peers, replica.memberId()).roundTrips();
         threads.repeat(RoundTrips.EVERY, roundTrips::measure);
-        LeaseKeeper keeper = closer.register(new LeaseKeeper(
+        ClusterLimits limits = new ClusterLimits(state, replica.memberId(), MemoryBudget.of(config).heapBytes(), peer -> PeerStatus.request(peers, peer).thenApply(report -> report.map(PeerStatus.Report::heapBytes)));
+LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),
-                new LargeLeases(state.leases(), proposer::submitAsLeader),
+                limits::canRevoke,
                 new RaftLeader(raft),
                 proposer::submit,
                 threads.replies(),
@@ -77,7 +80,7 @@ record BackgroundServices(
                 new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
                 keeper,
                 leases,
-                new SpaceAlarm(state, replica.quota(), proposer::submit, storageFull, replica.memberId()));
+                new SpaceAlarm(state, replica.quota(), proposer::submit, storageFull, replica.memberId()), limits);
     }
 
     private static Membership startMembership(ServerConfig config, MemberThreads threads, Replica replica) {
@@ -116,7 +119,9 @@ record BackgroundServices(
         StateMachine state = replica.state();
         RaftNode raft = replica.raft();
         Proposer proposer = replica.proposer();
-        ClusterVersionKeeper versions = new ClusterVersionKeeper(
+        limits.tick();
+threads.repeat(ClusterLimits.INTERVAL, limits::tick);
+ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), proposer::submit);
         threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);
         InboundPartitionDetector uncalled = new InboundPartitionDetector(

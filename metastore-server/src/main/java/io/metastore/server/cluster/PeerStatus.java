@@ -18,30 +18,33 @@ public final class PeerStatus {
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * A member's status. It is sent as two big-endian 8-byte fields; a receiver ignores further bytes.
+     * A member's status. It is sent as big-endian 8-byte fields; a receiver ignores further bytes.
      *
      * @param backupAgeSeconds NaN unless the member writes a continuous backup
+     * @param heapBytes 0 from release a10d2fc2, which sends only the first two fields
      */
-    public record Report(long appliedIndex, double backupAgeSeconds) {
+    public record Report(long appliedIndex, double backupAgeSeconds, long heapBytes) {
         private byte[] encode() {
-            return ByteBuffer.allocate(Long.BYTES + Double.BYTES)
+            return ByteBuffer.allocate(2 * Long.BYTES + Double.BYTES)
                     .putLong(appliedIndex)
-                    .putDouble(backupAgeSeconds)
+                    .putDouble(backupAgeSeconds).putLong(heapBytes)
                     .array();
         }
 
         private static Report decode(byte[] body) {
             ByteBuffer fields = ByteBuffer.wrap(body);
-            return new Report(fields.getLong(), fields.getDouble());
+            return new Report(fields.getLong(), fields.getDouble(), fields.hasRemaining() ? fields.getLong() : 0);
         }
     }
 
     private final Replica replica;
+private final long heapBytes;
     private final DoubleSupplier backupAgeSeconds;
 
     /** Starts serving peers' requests. */
-    public PeerStatus(Replica replica, DoubleSupplier backupAgeSeconds, Executor executor) {
+    public PeerStatus(Replica replica, long heapBytes, DoubleSupplier backupAgeSeconds, Executor executor) {
         this.replica = replica;
+this.heapBytes = heapBytes;
         this.backupAgeSeconds = backupAgeSeconds;
         replica.peers().handle(METHOD, handler(this::local, executor));
     }
@@ -62,13 +65,18 @@ public final class PeerStatus {
         if (member == replica.memberId()) {
             return CompletableFuture.completedFuture(Optional.of(local()));
         }
-        return replica.peers()
+        return request(replica.peers(), member);
+}
+
+/** Like {@link #of}, for a peer. */
+public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member) {
+return peers
                 .call(member, METHOD, new byte[0], TIMEOUT)
                 .thenApply(body -> Optional.of(Report.decode(body)))
                 .exceptionally(failure -> Optional.empty());
     }
 
     private Report local() {
-        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble());
+        return new Report(replica.raft().appliedIndex(), backupAgeSeconds.getAsDouble(), heapBytes);
     }
 }

@@ -47,16 +47,17 @@ import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.memory.RequestSizeLimit;
+import io.metastore.server.memory.ValueCopies;
 import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.lease.ExpiryQueue;
-import io.metastore.storage.state.DeletionBound;
-import io.metastore.storage.state.LeaseBound;
+import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -105,7 +106,7 @@ public final class Services {
             ResponseHeaders headers,
             SpaceAlarm space,
             LeaseAuthority leases,
-            ExpiryQueue expiry,
+            ExpiryQueue expiry, ClusterLimits limits,
             RandomGenerator random,
             Access access,
             Tokens tokens,
@@ -196,7 +197,7 @@ public final class Services {
                 parts.gate(),
                 parts.headers(),
                 parts.space(),
-                new DeletionBound(state.store(), parts.memory().heapBytes()),
+                parts.limits(), new ValueCopies(state.store(), config.storageEngine() == ServerConfig.StorageEngine.MEMORY ? OptionalLong.of(parts.memory().engineBytes()) : OptionalLong.empty()),
                 parts.access(),
                 config.maxTxnOps(),
                 calls,
@@ -207,7 +208,7 @@ public final class Services {
 
     private static LeaseService leaseService(Parts parts) {
         StateMachine state = parts.replica().state();
-        LeaseBound bound = new LeaseBound(state, parts.memory().heapBytes());
+        
         return new LeaseService(new LeaseService.Parts(
                 parts.replica().proposer()::submit,
                 parts.space()::check,
@@ -215,8 +216,7 @@ public final class Services {
                 parts.expiry()::idsByRemaining,
                 parts.expiry()::size,
                 parts.config().bounds().leases(),
-                state.leases()::keysOf,
-                bound,
+                state.leases(), parts.limits(), state.store().config().maxReadBytes(),
                 parts.pools().readers(),
                 parts.pools().urgentReaders(),
                 state.store()::currentRevision,
@@ -224,7 +224,7 @@ public final class Services {
                 parts.access(),
                 LeaseService.minTtlSeconds(
                         parts.config().heartbeatInterval(), parts.config().electionTimeout()),
-                parts.random()::nextLong));
+                parts.random()::nextLong, System::nanoTime));
     }
 
     private static ClusterService clusterService(Parts parts) {

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +46,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     /** Leases in one log entry: bounds what a mass expiry makes the others wait for. */
     private static final int MAX_BATCH = 1000;
 
-    /** Keys that they have, the last lease's not counted: every member needs the memory to delete those of one entry. */
+    /** An entry takes no further lease once its leases have this many keys. */
     private static final int MAX_BATCH_KEYS = 10_000;
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -57,7 +58,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
 
     private final ExpiryQueue queue;
     private final Lessor leases;
-    private final LargeLeases large;
+    private final LongPredicate revocable;
     private final Leader leader;
     private final Function<Command, CompletableFuture<Outcome>> submit;
     private final Executor replies;
@@ -89,14 +90,14 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
 
     /**
      * Creates a keeper without starting it.
-     * @param large expires leases that have very many keys
+     * @param revocable whether all members can delete a lease's keys
      * @param submit proposes a command
      * @param replies completes renewals that waited for their expired lease to be revoked
      */
     public LeaseKeeper(
             ExpiryQueue queue,
             Lessor leases,
-            LargeLeases large,
+            LongPredicate revocable,
             Leader leader,
             Function<Command, CompletableFuture<Outcome>> submit,
             Executor replies,
@@ -104,7 +105,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             Settings settings) {
         this.queue = queue;
         this.leases = leases;
-        this.large = large;
+        this.revocable = revocable;
         this.leader = leader;
         this.submit = submit;
         this.replies = replies;
@@ -272,11 +273,11 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         if (settings.checkpoints()) {
             proposeCheckpoints();
         }
-        large.follow(term.getAsLong(), this::wake);
+        
         if (isRevoking()) {
             return MAX_PAUSE_NANOS; // its end wakes us
         }
-        List<Long> expired = takeExpired(term.getAsLong());
+        List<Long> expired = takeExpired();
         if (expired.isEmpty()) {
             return Math.min(MAX_PAUSE_NANOS, settings.checkpoints() ? queue.nanosToNext() : queue.nanosToNextEnd());
         }
@@ -285,7 +286,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     }
 
     /** As many as go into one log entry. */
-    private List<Long> takeExpired(long term) {
+    private List<Long> takeExpired() {
         List<Long> expired = new ArrayList<>();
         long keys = 0;
         while (expired.size() < MAX_BATCH && keys < MAX_BATCH_KEYS) {
@@ -293,14 +294,13 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
             if (next.isEmpty()) {
                 break;
             }
-            long attached = large.keysToEndWith(next.get(0));
-            if (attached < 0) {
-                large.empty(next.get(0), term);
-                wake(); // for the first part of its keys; the queue gives the lease out again
-                continue;
+            long id = next.get(0);
+if (!revocable.test(id)) {
+LOG.warn("expiry of a large lease waits until all members are upgraded id={}", Long.toHexString(id));
+continue; // the queue returns it again
             }
             expired.addAll(next);
-            keys += attached;
+            keys += leases.sizeOf(id, MAX_BATCH_KEYS).keys();
         }
         return expired;
     }

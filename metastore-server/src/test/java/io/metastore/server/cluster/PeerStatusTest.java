@@ -35,7 +35,7 @@ class PeerStatusTest {
     }
 
     private void request(Executor executor) {
-        PeerStatus.handler(() -> new PeerStatus.Report(appliedIndex, 2), executor)
+        PeerStatus.handler(() -> new PeerStatus.Report(appliedIndex, 2, 3), executor)
                 .handle(1, new byte[0], new PeerTransport.Reply() {
                     @Override
                     public void answered(byte[] body) {

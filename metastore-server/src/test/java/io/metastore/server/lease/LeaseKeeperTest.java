@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
-import io.metastore.api.rpc.AlarmRequest;
-import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.lease.LeaseAuthority.LeaseTime;
@@ -25,7 +23,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,14 +54,14 @@ class LeaseKeeperTest {
     }
 
     private LeaseKeeper keeper(boolean checkpoints) {
-        return keeper(checkpoints, new LargeLeases(log.state.leases(), log::submitAsLeader));
+        return keeper(checkpoints, id -> true);
     }
 
-    private LeaseKeeper keeper(boolean checkpoints, LargeLeases large) {
+    private LeaseKeeper keeper(boolean checkpoints, LongPredicate revocable) {
         return new LeaseKeeper(
                 queue,
                 log.state.leases(),
-                large,
+                revocable,
                 leader,
                 log::submit,
                 Runnable::run,
@@ -111,9 +111,7 @@ class LeaseKeeperTest {
             return outcome;
         }
 
-        CompletableFuture<Void> submitAsLeader(Command command, long term) {
-            return submit(command).thenAccept(outcome -> assertThat(term).isEqualTo(leader.term.orElse(0)));
-        }
+
 
         void applyAll() {
             List<Runnable> all = List.copyOf(waiting);
@@ -274,96 +272,32 @@ class LeaseKeeperTest {
         assertThat(log.state.store().liveKeys()).isZero();
     }
 
-    /** Members may lack the memory to delete all of them in one revision. */
-    @Test
-    void veryManyKeysGoInPartsBeforeTheirLease() {
-        LeaseKeeper patient = keeper(false, new LargeLeases(log.state.leases(), log::submitAsLeader, 100));
-        patient.round();
-        grant(1, 10);
-        grant(2, 60);
-        for (int i = 0; i < 1000; i++) {
-            put("k" + i, 1);
-        }
-        put("k7", 2);
-        advance(Duration.ofSeconds(10));
+@Test
+void largeLeaseExpiresInOneRevisionOnceAllMembersCanApplyIt() {
+AtomicBoolean upgraded = new AtomicBoolean();
+LeaseKeeper guarded = keeper(false, id -> id != 1 || upgraded.get());
+guarded.round();
+grant(1, 10);
+grant(2, 10);
+for (int i = 0; i < 5; i++) { put(i + "k".repeat(1 << 20), 1); }
+long revision = log.state.store().currentRevision();
+advance(Duration.ofSeconds(10));
 
-        patient.round();
-        patient.round();
-        assertThat(log.state.store().liveKeys()).isEqualTo(995);
-        assertThat(log.ends()).isEmpty();
+guarded.round();
+assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(2L), 2));
 
-        for (int rounds = 0; log.state.leases().size() == 2; rounds++) {
-            assertThat(rounds).isLessThan(1000);
-            advance(Duration.ofMillis(10));
-            patient.round();
-        }
-        assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(1L), 2));
-        assertThat(log.state.store().liveKeys())
-                .as("attached to another by now")
-                .isOne();
-    }
+upgraded.set(true);
+advance(Duration.ofSeconds(3));
+guarded.round();
+assertThat(log.state.store().liveKeys()).isZero();
+assertThat(log.state.store().currentRevision()).isEqualTo(revision + 1);
+}
 
-    /** Else the log would fill with parts that change nothing, for as long as the alarm is there. */
-    @Test
-    void aPartThatIsRefusedIsNotFollowedByTheNext() {
-        LeaseKeeper patient = keeper(false, new LargeLeases(log.state.leases(), log::submitAsLeader, 100));
-        patient.round();
-        grant(1, 10);
-        for (int i = 0; i < 1000; i++) {
-            put("k" + i, 1);
-        }
-        log.submit(new Command.Alarm(AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                .setAlarm(AlarmType.CORRUPT)
-                .build()));
-        advance(Duration.ofSeconds(10));
-        int before = log.proposed.size();
 
-        for (int i = 0; i < 10; i++) {
-            patient.round();
-        }
 
-        assertThat(log.proposed).hasSize(before + 1);
-        assertThat(log.state.store().liveKeys()).isEqualTo(1000);
-    }
 
-    /** They take as much memory as very many. */
-    @Test
-    void veryLongKeysGoInPartsToo() {
-        keeper.round();
-        grant(1, 10);
-        for (int i = 0; i < 5; i++) {
-            put(i + "k".repeat(1 << 20), 1);
-        }
-        advance(Duration.ofSeconds(10));
 
-        keeper.round();
-        keeper.round();
 
-        assertThat(log.state.store().liveKeys()).isEqualTo(4);
-        assertThat(log.ends()).isEmpty();
-    }
-
-    @Test
-    void aNewLeaderLeavesWhatIsLeftOfALargeLeaseItsTime() {
-        LeaseKeeper patient = keeper(false, new LargeLeases(log.state.leases(), log::submitAsLeader, 100));
-        patient.round();
-        grant(1, 10);
-        for (int i = 0; i < 1000; i++) {
-            put("k" + i, 1);
-        }
-        advance(Duration.ofSeconds(10));
-        patient.round();
-        patient.round();
-
-        leader.term = OptionalLong.of(3);
-        for (int i = 0; i < 10; i++) {
-            patient.round();
-        }
-
-        assertThat(log.state.store().liveKeys()).isEqualTo(995);
-        assertThat(patient.renew(1).join()).isEqualTo(10);
-    }
 
     @Test
     void aBatchThatIsNeverAnsweredDoesNotStopTheOthers() {
@@ -492,7 +426,7 @@ class LeaseKeeperTest {
         try (LeaseKeeper running = new LeaseKeeper(
                 realQueue,
                 log.state.leases(),
-                new LargeLeases(log.state.leases(), log::submitAsLeader),
+                id -> true,
                 leader,
                 command -> {
                     proposed.complete(command);

@@ -1,7 +1,6 @@
 package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
@@ -9,7 +8,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
@@ -28,10 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * One small request may ask for much work. A member without the memory for it refuses it. With the memory that it takes
- * by default it does it, and does it again when it is killed right after and finds the request in its log.
- */
+/** A member applies a revision that is larger than its heap, and recovers from a kill right after it. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class LargeDeleteIT {
@@ -48,18 +43,11 @@ class LargeDeleteIT {
     Path directory;
 
     @Test
-    void isRefusedOrDoneAndSurvived() throws Exception {
-        Program small = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
+    void smallMemberDeletesAllKeysAndRestarts() throws Exception {
+        Program small = Binaries.metastore().withEnvironment("METASTORE_HEAP", "96m");
         try (ProcessMember member = new ProcessMember(small, directory.resolve("data")).start()) {
-            ManagedChannel first = member.channel();
-            fill(first);
-            assertThatThrownBy(() -> delete(first)).hasMessageContaining(EtcdError.REQUEST_TOO_LARGE.text());
-            assertThat(count(first)).isEqualTo(KEYS);
-            first.shutdownNow();
-
-            member.stop();
-            member.runBy(Binaries.metastore()).start();
             ManagedChannel channel = member.channel();
+fill(channel);
             assertThat(count(channel)).isEqualTo(KEYS);
             deleteAll(channel);
             Eventually.await(PATIENCE, () -> "all are deleted\n" + member.logTail(), () -> count(channel) == 0);

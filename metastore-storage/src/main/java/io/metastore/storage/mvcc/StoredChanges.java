@@ -19,16 +19,19 @@ public final class StoredChanges extends AbstractList<Change> {
     private final long firstRevision;
     private final long lastRevision;
     private final int size;
+private final List<KeyRange> bounds;
 
     private final List<Change> page = new ArrayList<>();
     private int pageStart;
 
-    StoredChanges(History history, long firstRevision, long lastRevision, int size) {
+    StoredChanges(History history, long firstRevision, long lastRevision, int size, List<KeyRange> bounds) {
         this.history = history;
         this.firstRevision = firstRevision;
         this.lastRevision = lastRevision;
-        this.size = size;
-    }
+        this.size = size; this.bounds = bounds; }
+
+/** A few ranges that contain all changed keys. */
+public List<KeyRange> bounds() { return bounds; }
 
     @Override
     public int size() {

@@ -14,6 +14,7 @@ import io.metastore.storage.mvcc.internal.record.KeyValues;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import io.metastore.storage.mvcc.internal.record.Meta;
 import io.metastore.storage.mvcc.internal.record.RecordHeader;
+import io.metastore.storage.mvcc.internal.txn.ChangedRanges;
 import io.metastore.storage.mvcc.internal.txn.HeadSource;
 import io.metastore.storage.mvcc.internal.txn.PendingView;
 import io.metastore.storage.mvcc.internal.txn.RangeReader;
@@ -66,7 +67,8 @@ public final class WriteTxn implements ReadView {
     private Runnable onStaged = () -> {};
 
     // State of the open batch.
-    private long chunkBytes;
+    private final ChangedRanges changedRanges = new ChangedRanges();
+private long chunkBytes;
     private long eventBytes;
     private int records;
     private long stagedRevision;
@@ -299,9 +301,11 @@ public final class WriteTxn implements ReadView {
     /** Like {@link #commit}, but the batch's compactions erase none of its changes before {@link #startCompactions}. */
     public List<Change> publish() {
         assert sub == NO_CHANGE : "commit inside a command";
-        List<Change> published = streamsChanges
-                ? new StoredChanges(store.history(), store.currentRevision() + 1, lastRevision, records)
-                : changes;
+        List<Change> published = changes;
+if (streamsChanges) {
+changedRanges.addAll(changes);
+published = new StoredChanges(store.history(), store.currentRevision() + 1, lastRevision, records, changedRanges.toList());
+}
         putNewestVersions();
         store.write(batch, pending, deltas, records, lastRevision, compactMark);
         clear();
@@ -317,7 +321,8 @@ public final class WriteTxn implements ReadView {
     private void stage() {
         putNewestVersions();
         store.stage(otherRows, pending, deltas);
-        stagedRevision = revision();
+        changedRanges.addAll(changes);
+stagedRevision = revision();
         streamsChanges = true;
         clearChunk();
         onStaged.run();
@@ -343,7 +348,8 @@ public final class WriteTxn implements ReadView {
 
     private void clear() {
         clearChunk();
-        eventBytes = 0;
+        changedRanges.clear();
+eventBytes = 0;
         records = 0;
         stagedRevision = 0;
         streamsChanges = false;

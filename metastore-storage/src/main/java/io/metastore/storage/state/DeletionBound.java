@@ -9,11 +9,11 @@ import io.metastore.storage.mvcc.RangeSize;
 import java.util.List;
 
 /**
- * Estimates whether a member has enough memory to apply a request's deletes, which form one
- * revision and thus one batch. An oversized request must be rejected before it is proposed: once in
- * the log it would crash every member, and again on each restart.
- * <p>Thread-safe.
+ * Estimates whether a member of release a10d2fc2 has the heap to apply a request's deletes. Thread-safe.
+ *
+ * @deprecated later releases apply any command in bounded memory
  */
+@Deprecated
 public final class DeletionBound {
     /**
      * Heap cost per key and per key byte: its versions, its changes, and two copies of its share of

@@ -5,10 +5,11 @@ import io.metastore.storage.mvcc.DbSize;
 import io.metastore.storage.mvcc.RangeSize;
 
 /**
- * Estimates whether a member has enough memory to revoke a lease, which deletes all its keys in one
- * revision; see {@link DeletionBound}.
- * <p>Thread-safe.
+ * Estimates whether a member of release a10d2fc2 has the heap to apply the revocation of a lease. Thread-safe.
+ *
+ * @deprecated later releases apply any command in bounded memory
  */
+@Deprecated
 public final class LeaseBound {
     /**
      * Any member can delete this many keys, and counting them is cheap.

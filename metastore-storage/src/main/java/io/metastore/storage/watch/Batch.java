@@ -1,14 +1,17 @@
 package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
+import io.metastore.storage.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A published batch for the lanes: all changes after {@code from} up to {@code to}. Without events,
- * it means that the changes must be read from the store.
+ * A published batch for the lanes: all changes after {@code from} up to {@code to}. A gap has no events,
+ * and its changes must be read from the store.
+ *
+ * @param gap for a gap, ranges that contain all changed keys; otherwise empty
  */
-record Batch(long from, long to, List<WatchEvent> events, int weight) {
+record Batch(long from, long to, List<WatchEvent> events, int weight, List<KeyRange> gap) {
 
     static Batch of(long from, long to, List<Change> changes) {
         List<WatchEvent> events = new ArrayList<>(changes.size());
@@ -18,14 +21,14 @@ record Batch(long from, long to, List<WatchEvent> events, int weight) {
             events.add(event);
             weight += event.weight();
         }
-        return new Batch(from, to, events, (int) Math.min(weight, Integer.MAX_VALUE));
+        return new Batch(from, to, events, (int) Math.min(weight, Integer.MAX_VALUE), List.of());
     }
 
-    static Batch gap(long to) {
-        return new Batch(Long.MAX_VALUE, to, List.of(), 0);
+    static Batch gap(long from, long to, List<KeyRange> changed) {
+        return new Batch(from, to, List.of(), 0, changed);
     }
 
     boolean isGap() {
-        return from == Long.MAX_VALUE;
+        return !gap.isEmpty();
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.storage.watch;
 
+import io.metastore.storage.mvcc.KeyRange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -157,7 +158,8 @@ final class Lane implements Runnable {
     private void take(Batch batch) {
         if (batch.isGap()) {
             offerMatched();
-            skipTo(batch.to());
+            skipTo(batch.from());
+skipTo(batch.to(), batch.gap());
             return;
         }
         if (batch.to() <= revision) {
@@ -189,7 +191,10 @@ final class Lane implements Runnable {
     /**
      * Skips a gap whose changes are only in the store.
      */
-    private void skipTo(long newRevision) {
+    private void skipTo(long newRevision) { skipTo(newRevision, List.of(KeyRange.ALL)); }
+
+/** Watchers outside the changed ranges stay synced. */
+private void skipTo(long newRevision, List<KeyRange> changed) {
         assert matchedGroups.isEmpty();
         recent.clear();
         if (newRevision <= revision) {
@@ -198,6 +203,7 @@ final class Lane implements Runnable {
         long from = revision + 1;
         revision = newRevision;
         for (WatcherGroup group : List.copyOf(groups.values())) {
+if (changed.stream().allMatch(range -> range.intersect(group.interest().range()).isEmpty())) { continue; }
             for (int slot = group.size() - 1; slot >= 0; slot--) {
                 Watcher watcher = group.watcher(slot);
                 if (watcher.next() <= newRevision) {

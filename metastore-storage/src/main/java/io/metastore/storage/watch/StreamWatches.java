@@ -390,6 +390,7 @@ public final class StreamWatches {
                         break;
                     }
                     transfer = null;
+subscriber.unreserve();
                     written = true;
                     continue;
                 }

@@ -41,7 +41,7 @@ final class Transfer {
         this.position = start;
         this.end = end;
         this.nextResponseBytes =
-                watcher.wantsFragments() ? Math.min(bytes, hub.transfers().pageBytes()) : bytes;
+                watcher.wantsFragments() ? Math.min(bytes, 3L * hub.transfers().pageBytes() / 2) : bytes;
     }
 
     Watcher watcher() {

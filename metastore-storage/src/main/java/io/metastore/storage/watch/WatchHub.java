@@ -1,6 +1,7 @@
 package io.metastore.storage.watch;
 
 import io.metastore.storage.mvcc.Change;
+import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.mvcc.StoredChanges;
 import java.util.List;
@@ -112,7 +113,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         long from = published;
         published = revision;
         if (!lanes.isEmpty()) {
-            Batch batch = changes instanceof StoredChanges ? Batch.gap(revision) : Batch.of(from, revision, changes);
+            Batch batch = changes instanceof StoredChanges stored ? Batch.gap(from, revision, stored.bounds()) : Batch.of(from, revision, changes);
             for (Lane lane : lanes) {
                 lane.post(batch);
             }
@@ -128,7 +129,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     @Override
     public void reset() {
         published = history.currentRevision();
-        Batch gap = Batch.gap(published);
+        Batch gap = Batch.gap(0, published, List.of(KeyRange.ALL));
         for (Lane lane : lanes) {
             lane.post(gap);
         }

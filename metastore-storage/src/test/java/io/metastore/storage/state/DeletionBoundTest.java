@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
+@SuppressWarnings("deprecation")
 class DeletionBoundTest {
     private static final int TXNS = 100;
     private static final int PUTS = 100;

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
+@SuppressWarnings("deprecation")
 class LeaseBoundTest {
     private static final int KEYS = 2000;
 

@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -134,4 +135,14 @@ class LargeRevisionTest {
         assertThat(responsesOf(1)).hasSizeBetween(2, 6).last().matches(WatchResponse::getCanceled);
         assertThat(client.eventsOf(2)).hasSize(2);
     }
+
+@Test
+void watchOfOtherKeysSurvivesACompactionRightAfterALargeRevision() {
+watch(1, "x", "", false);
+deleteAllAndPut();
+store.compact(4);
+read(Long.MAX_VALUE);
+
+assertThat(responsesOf(1)).extracting(WatchResponse::getEventsCount).containsExactly(1);
+}
 }

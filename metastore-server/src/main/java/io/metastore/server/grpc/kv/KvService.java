@@ -20,6 +20,7 @@ import io.metastore.server.grpc.kv.UnaryCalls.Answer;
 import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.memory.ValueCopies;
 import io.metastore.server.replication.OutcomeListener;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.ReadGate;
@@ -27,9 +28,9 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
+import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandAccess;
-import io.metastore.storage.state.DeletionBound;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import io.metastore.storage.state.TxnChecks;
@@ -45,13 +46,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvService {
     /**
-     * A request that needs more than this fraction of the delete memory limit gets its own Raft
+     * A request that needs more than this fraction of an old member's memory gets its own Raft
      * entry. Other entries batch up to 64 commands.
      */
     private static final double SMALL_DELETION = 1.0 / 64;
 
     private final MvccStore store;
-    private final DeletionBound deletions;
+    private final ClusterLimits limits;
+private final ValueCopies copies;
     private final AlarmStore alarms;
     private final Proposer proposer;
     private final ReadGate gate;
@@ -70,7 +72,7 @@ public final class KvService {
             ReadGate gate,
             ResponseHeaders headers,
             SpaceAlarm space,
-            DeletionBound deletions,
+            ClusterLimits limits, ValueCopies copies,
             Access access,
             int maxTxnOps,
             UnaryCalls calls,
@@ -79,7 +81,8 @@ public final class KvService {
             @Nullable Traffic traffic) {
         this.traffic = traffic;
         this.store = state.store();
-        this.deletions = deletions;
+        this.limits = limits;
+this.copies = copies;
         this.proposer = proposer;
         this.gate = gate;
         this.headers = headers;
@@ -138,7 +141,7 @@ public final class KvService {
     }
 
     /**
-     * @param deletion the fraction of the delete memory limit that the command needs
+     * @param deletion see {@link ClusterLimits#deletionShare}; 0 except during an upgrade
      */
     private void submit(Command command, double deletion, Answer answer) {
         if (deletion > 1) {
@@ -153,10 +156,11 @@ public final class KvService {
     }
 
     private void propose(Command command, double deletion, Answer answer) {
-        if (deletion > SMALL_DELETION) {
-            proposer.submitAlone(command, new Replying(answer));
+        Replying replying = new Replying(answer, copies.reserve(command));
+if (deletion > SMALL_DELETION) {
+            proposer.submitAlone(command, replying);
         } else {
-            proposer.submit(command, new Replying(answer));
+            proposer.submit(command, replying);
         }
     }
 
@@ -246,7 +250,7 @@ public final class KvService {
             traffic.deleteRange(request, callerOf(answer));
         }
         TxnChecks.check(request);
-        submit(new Command.DeleteRange(request), deletions.share(request), answer);
+        submit(new Command.DeleteRange(request), limits.deletionShare(request), answer);
     }
 
     private void txn(TxnRequest request, Answer answer) {
@@ -269,7 +273,7 @@ public final class KvService {
         }
         TxnChecks.check(request, maxTxnOps);
         if (!TxnKind.isReadOnly(request)) {
-            submit(command, deletions.share(request), answer);
+            submit(command, limits.deletionShare(request), answer);
             return;
         }
         reads.txn(request, answer);
@@ -297,7 +301,7 @@ public final class KvService {
                     });
                     return;
                 }
-                new Replying(answer).applied(outcome);
+                new Replying(answer, 0).applied(outcome);
             }
 
             @Override
@@ -337,13 +341,13 @@ public final class KvService {
      */
     private final class Replying implements OutcomeListener {
         private final Answer answer;
+private final long copiedBytes;
 
-        Replying(Answer answer) {
-            this.answer = answer;
-        }
+Replying(Answer answer, long copiedBytes) { this.answer = answer; this.copiedBytes = copiedBytes; }
 
-        @Override
-        public void applied(Outcome outcome) {
+@Override
+public void applied(Outcome outcome) {
+copies.release(copiedBytes);
             if (outcome instanceof Outcome.Applied applied) {
                 answer.reply(reply(applied));
             } else if (outcome instanceof Outcome.Rejected rejected) {
@@ -355,6 +359,7 @@ public final class KvService {
 
         @Override
         public void failed(Throwable why) {
+copies.release(copiedBytes);
             answer.fail(why);
         }
     }

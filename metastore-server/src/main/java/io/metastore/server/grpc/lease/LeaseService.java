@@ -25,10 +25,12 @@ import io.metastore.server.lease.LeaseAuthority.LeaseTime;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.lease.Lease;
+import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.ResponseTooLargeException;
+import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandAccess;
-import io.metastore.storage.state.LeaseBound;
 import io.metastore.storage.state.Outcome;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +40,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
-import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      */
     private static final int MAX_ID_CHOICES = 10;
 
-    private final Parts parts;
+    /** The heap for a key in a response, in addition to its bytes. */
+private static final int LISTED_KEY_BYTES = 96;
+
+private final Parts parts;
 
     /**
      * The service's dependencies.
@@ -62,8 +66,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * @param idsByRemaining the leases known to this member, earliest expiry first
      * @param count the number of those leases
      * @param maxLeases grants are rejected at this count
-     * @param keysOf the keys attached to a lease; may read the disk
-     * @param bound checks that members have enough memory to revoke a lease
+     * @param maxResponseBytes the memory for listing the keys of a lease
      * @param readers runs tasks that may read the disk
      * @param urgentReaders the same for renewals, whose leases could expire while queued behind
      * large reads
@@ -76,15 +79,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             Supplier<List<Long>> idsByRemaining,
             IntSupplier count,
             int maxLeases,
-            LongFunction<List<Key>> keysOf,
-            LeaseBound bound,
+            Lessor lessor, ClusterLimits limits, long maxResponseBytes,
             Executor readers,
             Executor urgentReaders,
             LongSupplier revision,
             ResponseHeaders headers,
             Access access,
             long minTtlSeconds,
-            LongSupplier randomId) {}
+            LongSupplier randomId, LongSupplier nanoTime) {}
 
     public LeaseService(Parts parts) {
         this.parts = parts;
@@ -144,23 +146,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /**
-     * Once committed, an oversized revoke would crash every member, and again on each restart.
-     */
-    private CompletableFuture<Void> requireNotTooLarge(long id) {
-        try {
-            if (!parts.bound.hasManyKeys(id)) {
-                return CompletableFuture.completedFuture(null);
-            }
-        } catch (RuntimeException unreadable) {
-            return CompletableFuture.failedFuture(unreadable);
-        }
-        return readOn(parts.readers, () -> parts.bound.isTooLarge(id)).thenAccept(tooLarge -> {
-            if (tooLarge) {
-                throw EtcdError.REQUEST_TOO_LARGE.exception();
-            }
-        });
-    }
+private CompletableFuture<Void> requireNotTooLarge(long id) {
+if (!parts.limits.isUpgrading()) { return CompletableFuture.completedFuture(null); }
+return readOn(parts.readers, () -> parts.limits.canRevoke(id)).thenAccept(fits -> { if (!fits) { throw EtcdError.REQUEST_TOO_LARGE.exception(); } });
+}
 
     private CompletableFuture<Outcome> submit(Credentials caller, Command command) {
         try {
@@ -185,12 +174,15 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     .withDescription("too many leases: the limit is " + parts.maxLeases + " (--max-leases)")
                     .asRuntimeException();
         }
+if (parts.count.getAsInt() >= parts.limits.maxLeases()) {
+throw Status.RESOURCE_EXHAUSTED.withDescription("too many leases: the smallest member has memory for " + parts.limits.maxLeases() + " (--memory-budget)").asRuntimeException();
+}
     }
 
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> client) {
         Credentials caller = Credentials.current();
-        return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller));
+        return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller), parts.nanoTime);
     }
 
     /**
@@ -222,7 +214,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 return CompletableFuture.completedFuture(auth);
             }
             return readOn(readers, () -> {
-                Access.require(check.apply(new CommandAccess(auth, caller, parts.keysOf)));
+                Access.require(check.apply(new CommandAccess(auth, caller, parts.lessor::scanKeys, parts.lessor::endsOf)));
                 parts.access.requireUnchangedSince(auth);
                 return auth;
             });
@@ -273,7 +265,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 .setTTL(time.ttlSeconds())
                 .setGrantedTTL(time.grantedSeconds());
         if (request.getKeys() && !time.equals(LeaseTime.UNKNOWN)) {
-            for (Key key : parts.keysOf.apply(request.getID())) {
+            long bytes = 0;
+for (Key key : parts.lessor.scanKeys(request.getID())) {
+bytes += LISTED_KEY_BYTES + key.length();
+if (bytes > parts.maxResponseBytes) { throw new ResponseTooLargeException(bytes, parts.maxResponseBytes); }
                 response.addKeys(com.google.protobuf.ByteString.copyFrom(key.bytes()));
             }
         }

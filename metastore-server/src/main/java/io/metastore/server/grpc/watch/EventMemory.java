@@ -147,7 +147,11 @@ final class EventMemory {
     private void releaseAll() {
         cancelExpiry();
         releaseSent();
-        if (granted > 0) {
+releaseGranted();
+}
+
+void releaseGranted() {
+if (granted > 0) {
             budget.give(granted);
             granted = 0;
         }

@@ -253,6 +253,9 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         return eventMemory.reserve(eventBytes);
     }
 
+@Override
+public void unreserve() { eventMemory.releaseGranted(); }
+
     @Override
     public @Nullable String admitWatch(KeyRange range) {
         if (watchMemory.tryAcquire(cost(range))) {

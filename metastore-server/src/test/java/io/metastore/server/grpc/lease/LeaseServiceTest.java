@@ -15,7 +15,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -33,16 +32,16 @@ import io.metastore.server.auth.NoTokens;
 import io.metastore.server.grpc.auth.Access;
 import io.metastore.server.grpc.auth.AccessCheck;
 import io.metastore.server.grpc.wire.ResponseHeaders;
-import io.metastore.server.lease.LargeLeases;
 import io.metastore.server.lease.Leader;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
+import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
-import io.metastore.storage.state.LeaseBound;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
@@ -50,6 +49,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -73,12 +73,14 @@ class LeaseServiceTest {
 
     private final AtomicLong time = new AtomicLong();
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
+private long peerHeapBytes;
+private final ClusterLimits limits = new ClusterLimits(state, 22, 1 << 20, peer -> CompletableFuture.completedFuture(Optional.of(peerHeapBytes)));
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final Deque<Long> randomIds = new ArrayDeque<>();
     private final LeaseKeeper keeper = new LeaseKeeper(
             queue,
             state.leases(),
-            new LargeLeases(state.leases(), (command, term) -> submit(command).thenAccept(outcome -> {})),
+            id -> true,
             new SoleLeader(),
             this::submit,
             Runnable::run,
@@ -124,15 +126,14 @@ class LeaseServiceTest {
                 queue::idsByRemaining,
                 queue::size,
                 Integer.MAX_VALUE,
-                state.leases()::keysOf,
-                new LeaseBound(state, 1 << 20), // has memory for a thousand keys
+                state.leases(), limits, 10_000,
                 task -> readers.execute(task),
                 task -> urgentReaders.execute(task),
                 () -> state.store().currentRevision(),
                 new ResponseHeaders(11, 22, () -> TERM),
                 access,
                 LeaseService.minTtlSeconds(Duration.ofMillis(100), ELECTION),
-                () -> randomIds.remove()));
+                () -> randomIds.remove(), time::get));
         server = InProcessServerBuilder.forName("lease-service-test")
                 .directExecutor()
                 .addService(ServerInterceptors.intercept(service, new AccessCheck(access, false)))
@@ -262,9 +263,32 @@ class LeaseServiceTest {
         });
     }
 
-    /** Agreed on, it would end every member. */
-    @Test
-    void aLeaseWithMoreKeysThanMembersCanDeleteAtOnceIsNotRevoked() {
+    private void peerReports(long heapBytes) {
+submit(new Command.FoundCluster(List.of(new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false))));
+peerHeapBytes = heapBytes;
+limits.tick();
+}
+
+@Test
+void smallestMemberLimitsTheNumberOfLeases() {
+peerReports(7000);
+grant(1, 60);
+grant(2, 60);
+
+assertThatThrownBy(() -> grant(3, 60)).hasMessageContaining("RESOURCE_EXHAUSTED").hasMessageContaining("has memory for 2 (--memory-budget)");
+}
+
+@Test
+void keysOfALeaseAreSubjectToTheResponseLimit() {
+grant(5, 60);
+for (int i = 0; i < 200; i++) { put("k" + i, 5); }
+
+assertThatThrownBy(() -> client.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build())).hasMessageContaining("RESOURCE_EXHAUSTED");
+}
+
+@Test
+void largeRevokeIsRefusedOnlyWhileAPeerRunsTheOldRelease() {
+peerReports(0);
         grant(5, 60);
         for (int i = 0; i < 2000; i++) {
             put("k" + i, 5);
@@ -273,11 +297,8 @@ class LeaseServiceTest {
 
         assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> client.leaseRevoke(revoke));
 
-        submit(new Command.DeleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(com.google.protobuf.ByteString.copyFromUtf8("k"))
-                .setRangeEnd(com.google.protobuf.ByteString.copyFromUtf8("l"))
-                .build()));
-        client.leaseRevoke(revoke);
+peerReports(1 << 20);
+client.leaseRevoke(revoke);
         assertThat(state.leases().size()).isZero();
     }
 

@@ -1,0 +1,100 @@
+package io.metastore.server.memory;
+
+import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.storage.cluster.Member;
+import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.state.DeletionBound;
+import io.metastore.storage.state.LeaseBound;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+
+/**
+ * The limits on proposals that follow from the memory of all members. A peer counts from its first report on, also while
+ * it is down. Thread-safe.
+ *
+ * <p>Every member keeps all leases on its heap, so the smallest heap limits their number. Deletes are limited only
+ * during an upgrade from release a10d2fc2, whose members build a revision on the heap and report no heap size.
+ */
+@SuppressWarnings("deprecation") // the estimates of that release
+public final class ClusterLimits {
+    public static final Duration INTERVAL = Duration.ofSeconds(2);
+
+    /** A peer that has reported its heap is polled only at every fifth tick. */
+    private static final int TICKS_PER_REFRESH = 5;
+
+    /** A lease takes up to 400 bytes on the leader, and leases may fill an eighth of the heap. */
+    private static final int HEAP_BYTES_PER_LEASE = 8 * 400;
+
+    private static final long OLD_RELEASE = 0;
+
+    private final MemberStore members;
+    private final long memberId;
+    private final long heapBytes;
+    private final LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer;
+    private final DeletionBound oldDeletions;
+    private final LeaseBound oldLeases;
+
+    // Guarded by this.
+    private final Map<Long, Long> peerHeaps = new HashMap<>();
+    private long ticks;
+
+    private volatile long smallestHeap;
+    private volatile boolean upgrading;
+
+    /**
+     * Creates the limits of a member that has not heard from its peers yet.
+     *
+     * @param heapOfPeer requests a peer's heap size: 0 from an old release, empty if it is unreachable
+     */
+    public ClusterLimits(StateMachine state, long memberId, long heapBytes, LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer) {
+        this.members = state.members();
+        this.memberId = memberId;
+        this.heapBytes = heapBytes;
+        this.smallestHeap = heapBytes;
+        this.heapOfPeer = heapOfPeer;
+        this.oldDeletions = new DeletionBound(state.store(), heapBytes);
+        this.oldLeases = new LeaseBound(state, heapBytes);
+    }
+
+    /** Polls the peers that are due. */
+    public void tick() {
+        for (long peer : duePeers()) {
+            var unused = heapOfPeer.apply(peer).thenAccept(heap -> heap.ifPresent(bytes -> reported(peer, bytes)));
+        }
+    }
+
+    public long maxLeases() { return smallestHeap / HEAP_BYTES_PER_LEASE; }
+
+    /** Whether a member still runs release a10d2fc2. */
+    public boolean isUpgrading() { return upgrading; }
+
+    /** The fraction of an old member's memory for deletes that the request needs; 0 if there is no old member. */
+    public double deletionShare(DeleteRangeRequest delete) { return upgrading ? oldDeletions.share(delete) : 0; }
+
+    public double deletionShare(TxnRequest txn) { return upgrading ? oldDeletions.share(txn) : 0; }
+
+    /** Whether all members can delete the lease's keys. Reads the engine during an upgrade. */
+    public boolean canRevoke(long lease) { return !upgrading || !oldLeases.hasManyKeys(lease) || !oldLeases.isTooLarge(lease); }
+
+    private synchronized List<Long> duePeers() {
+        List<Long> peers = members.members().stream().map(Member::id).filter(id -> id != memberId).toList();
+        peerHeaps.keySet().retainAll(peers);
+        update();
+        ticks++;
+        return peers.stream().filter(peer -> ticks % TICKS_PER_REFRESH == 0 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE).toList();
+    }
+
+    private synchronized void reported(long peer, long bytes) { peerHeaps.put(peer, bytes); update(); }
+
+    private void update() {
+        upgrading = peerHeaps.containsValue(OLD_RELEASE);
+        smallestHeap = peerHeaps.values().stream().filter(bytes -> bytes != OLD_RELEASE).reduce(heapBytes, Math::min);
+    }
+}

@@ -24,6 +24,7 @@ import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.lease.LeaderLeases;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.lease.RaftLeader;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.Metrics;
@@ -33,7 +34,6 @@ import io.metastore.server.peer.RoundTrips;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.lease.ExpiryQueue;
-import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
@@ -43,7 +43,12 @@ import java.util.function.BooleanSupplier;
 
 /** A member's background services: membership changes, leadership transfer, lease expiry and the space alarm. */
 record BackgroundServices(
-        Membership membership, LeadershipTransfer handover, LeaseKeeper keeper, LeaderLeases leases, SpaceAlarm space, ClusterLimits limits) {
+        Membership membership,
+        LeadershipTransfer handover,
+        LeaseKeeper keeper,
+        LeaderLeases leases,
+        SpaceAlarm space,
+        ClusterLimits limits) {
     private static final Duration MEMBERSHIP_INTERVAL = Duration.ofMillis(100);
     /** Short, because replicated writes fill the heap of an in-memory engine quickly. */
     private static final Duration SPACE_ALARM_INTERVAL = Duration.ofMillis(100);
@@ -62,8 +67,10 @@ record BackgroundServices(
         Proposer proposer = replica.proposer();
         RoundTrips roundTrips = new PeerMetrics(metrics, peers, replica.memberId()).roundTrips();
         threads.repeat(RoundTrips.EVERY, roundTrips::measure);
-        ClusterLimits limits = new ClusterLimits(state, replica.memberId(), MemoryBudget.of(config).heapBytes(), peer -> PeerStatus.request(peers, peer).thenApply(report -> report.map(PeerStatus.Report::heapBytes)));
-LeaseKeeper keeper = closer.register(new LeaseKeeper(
+        ClusterLimits limits = new ClusterLimits(
+                state, replica.memberId(), MemoryBudget.of(config).heapBytes(), peer -> PeerStatus.request(peers, peer)
+                        .thenApply(report -> report.map(PeerStatus.Report::heapBytes)));
+        LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),
                 limits::canRevoke,
@@ -80,7 +87,8 @@ LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 new LeadershipTransfer(raft, peers, replica.memberId(), threads.timer(), config.electionTimeout()),
                 keeper,
                 leases,
-                new SpaceAlarm(state, replica.quota(), proposer::submit, storageFull, replica.memberId()), limits);
+                new SpaceAlarm(state, replica.quota(), proposer::submit, storageFull, replica.memberId()),
+                limits);
     }
 
     private static Membership startMembership(ServerConfig config, MemberThreads threads, Replica replica) {
@@ -120,8 +128,8 @@ LeaseKeeper keeper = closer.register(new LeaseKeeper(
         RaftNode raft = replica.raft();
         Proposer proposer = replica.proposer();
         limits.tick();
-threads.repeat(ClusterLimits.INTERVAL, limits::tick);
-ClusterVersionKeeper versions = new ClusterVersionKeeper(
+        threads.repeat(ClusterLimits.INTERVAL, limits::tick);
+        ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), proposer::submit);
         threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);
         InboundPartitionDetector uncalled = new InboundPartitionDetector(

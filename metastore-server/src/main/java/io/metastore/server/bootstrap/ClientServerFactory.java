@@ -169,7 +169,8 @@ final class ClientServerFactory {
                         headers,
                         background.space(),
                         background.leases(),
-                        expiry, background.limits(),
+                        expiry,
+                        background.limits(),
                         random,
                         callers.access(),
                         callers.tokens(),
@@ -199,7 +200,8 @@ final class ClientServerFactory {
                 callers.access(), new PrefixReader(state.store(), System::nanoTime), traffic, threads.admin());
         HttpEndpoint http = HttpEndpoint.ofClients(health, config.http(), gateway::newHandler, stats, scrapes::text);
         PeerStatus peerStatus = new PeerStatus(
-                replica, memory.heapBytes(),
+                replica,
+                memory.heapBytes(),
                 () -> instrumentation.metrics().gaugeValue("metastore_backup_age_seconds"),
                 threads.pool("peer-status", 1, CONSOLE_QUEUE));
         if (config.http().console()) {

@@ -27,7 +27,8 @@ public final class PeerStatus {
         private byte[] encode() {
             return ByteBuffer.allocate(2 * Long.BYTES + Double.BYTES)
                     .putLong(appliedIndex)
-                    .putDouble(backupAgeSeconds).putLong(heapBytes)
+                    .putDouble(backupAgeSeconds)
+                    .putLong(heapBytes)
                     .array();
         }
 
@@ -38,13 +39,13 @@ public final class PeerStatus {
     }
 
     private final Replica replica;
-private final long heapBytes;
+    private final long heapBytes;
     private final DoubleSupplier backupAgeSeconds;
 
     /** Starts serving peers' requests. */
     public PeerStatus(Replica replica, long heapBytes, DoubleSupplier backupAgeSeconds, Executor executor) {
         this.replica = replica;
-this.heapBytes = heapBytes;
+        this.heapBytes = heapBytes;
         this.backupAgeSeconds = backupAgeSeconds;
         replica.peers().handle(METHOD, handler(this::local, executor));
     }
@@ -66,12 +67,11 @@ this.heapBytes = heapBytes;
             return CompletableFuture.completedFuture(Optional.of(local()));
         }
         return request(replica.peers(), member);
-}
+    }
 
-/** Like {@link #of}, for a peer. */
-public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member) {
-return peers
-                .call(member, METHOD, new byte[0], TIMEOUT)
+    /** Like {@link #of}, for a peer. */
+    public static CompletableFuture<Optional<Report>> request(PeerNetwork peers, long member) {
+        return peers.call(member, METHOD, new byte[0], TIMEOUT)
                 .thenApply(body -> Optional.of(Report.decode(body)))
                 .exceptionally(failure -> Optional.empty());
     }

@@ -43,6 +43,7 @@ import io.metastore.server.grpc.lease.LeaseService;
 import io.metastore.server.grpc.wire.ResponseBudget;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.LeaseAuthority;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.memory.MemoryUse;
@@ -53,7 +54,6 @@ import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.lease.ExpiryQueue;
-import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -106,7 +106,8 @@ public final class Services {
             ResponseHeaders headers,
             SpaceAlarm space,
             LeaseAuthority leases,
-            ExpiryQueue expiry, ClusterLimits limits,
+            ExpiryQueue expiry,
+            ClusterLimits limits,
             RandomGenerator random,
             Access access,
             Tokens tokens,
@@ -197,7 +198,12 @@ public final class Services {
                 parts.gate(),
                 parts.headers(),
                 parts.space(),
-                parts.limits(), new ValueCopies(state.store(), config.storageEngine() == ServerConfig.StorageEngine.MEMORY ? OptionalLong.of(parts.memory().engineBytes()) : OptionalLong.empty()),
+                parts.limits(),
+                new ValueCopies(
+                        state.store(),
+                        config.storageEngine() == ServerConfig.StorageEngine.MEMORY
+                                ? OptionalLong.of(parts.memory().engineBytes())
+                                : OptionalLong.empty()),
                 parts.access(),
                 config.maxTxnOps(),
                 calls,
@@ -208,7 +214,7 @@ public final class Services {
 
     private static LeaseService leaseService(Parts parts) {
         StateMachine state = parts.replica().state();
-        
+
         return new LeaseService(new LeaseService.Parts(
                 parts.replica().proposer()::submit,
                 parts.space()::check,
@@ -216,7 +222,9 @@ public final class Services {
                 parts.expiry()::idsByRemaining,
                 parts.expiry()::size,
                 parts.config().bounds().leases(),
-                state.leases(), parts.limits(), state.store().config().maxReadBytes(),
+                state.leases(),
+                parts.limits(),
+                state.store().config().maxReadBytes(),
                 parts.pools().readers(),
                 parts.pools().urgentReaders(),
                 state.store()::currentRevision,
@@ -224,7 +232,8 @@ public final class Services {
                 parts.access(),
                 LeaseService.minTtlSeconds(
                         parts.config().heartbeatInterval(), parts.config().electionTimeout()),
-                parts.random()::nextLong, System::nanoTime));
+                parts.random()::nextLong,
+                System::nanoTime));
     }
 
     private static ClusterService clusterService(Parts parts) {

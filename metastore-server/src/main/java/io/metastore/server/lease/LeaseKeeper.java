@@ -273,7 +273,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         if (settings.checkpoints()) {
             proposeCheckpoints();
         }
-        
+
         if (isRevoking()) {
             return MAX_PAUSE_NANOS; // its end wakes us
         }
@@ -295,9 +295,9 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 break;
             }
             long id = next.get(0);
-if (!revocable.test(id)) {
-LOG.warn("expiry of a large lease waits until all members are upgraded id={}", Long.toHexString(id));
-continue; // the queue returns it again
+            if (!revocable.test(id)) {
+                LOG.warn("expiry of a large lease waits until all members are upgraded id={}", Long.toHexString(id));
+                continue; // the queue returns it again
             }
             expired.addAll(next);
             keys += leases.sizeOf(id, MAX_BATCH_KEYS).keys();

@@ -53,7 +53,11 @@ public final class ClusterLimits {
      *
      * @param heapOfPeer requests a peer's heap size: 0 from an old release, empty if it is unreachable
      */
-    public ClusterLimits(StateMachine state, long memberId, long heapBytes, LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer) {
+    public ClusterLimits(
+            StateMachine state,
+            long memberId,
+            long heapBytes,
+            LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer) {
         this.members = state.members();
         this.memberId = memberId;
         this.heapBytes = heapBytes;
@@ -70,31 +74,52 @@ public final class ClusterLimits {
         }
     }
 
-    public long maxLeases() { return smallestHeap / HEAP_BYTES_PER_LEASE; }
+    public long maxLeases() {
+        return smallestHeap / HEAP_BYTES_PER_LEASE;
+    }
 
     /** Whether a member still runs release a10d2fc2. */
-    public boolean isUpgrading() { return upgrading; }
+    public boolean isUpgrading() {
+        return upgrading;
+    }
 
     /** The fraction of an old member's memory for deletes that the request needs; 0 if there is no old member. */
-    public double deletionShare(DeleteRangeRequest delete) { return upgrading ? oldDeletions.share(delete) : 0; }
+    public double deletionShare(DeleteRangeRequest delete) {
+        return upgrading ? oldDeletions.share(delete) : 0;
+    }
 
-    public double deletionShare(TxnRequest txn) { return upgrading ? oldDeletions.share(txn) : 0; }
+    public double deletionShare(TxnRequest txn) {
+        return upgrading ? oldDeletions.share(txn) : 0;
+    }
 
     /** Whether all members can delete the lease's keys. Reads the engine during an upgrade. */
-    public boolean canRevoke(long lease) { return !upgrading || !oldLeases.hasManyKeys(lease) || !oldLeases.isTooLarge(lease); }
+    public boolean canRevoke(long lease) {
+        return !upgrading || !oldLeases.hasManyKeys(lease) || !oldLeases.isTooLarge(lease);
+    }
 
     private synchronized List<Long> duePeers() {
-        List<Long> peers = members.members().stream().map(Member::id).filter(id -> id != memberId).toList();
+        List<Long> peers = members.members().stream()
+                .map(Member::id)
+                .filter(id -> id != memberId)
+                .toList();
         peerHeaps.keySet().retainAll(peers);
         update();
         ticks++;
-        return peers.stream().filter(peer -> ticks % TICKS_PER_REFRESH == 0 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE).toList();
+        return peers.stream()
+                .filter(peer ->
+                        ticks % TICKS_PER_REFRESH == 0 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE)
+                .toList();
     }
 
-    private synchronized void reported(long peer, long bytes) { peerHeaps.put(peer, bytes); update(); }
+    private synchronized void reported(long peer, long bytes) {
+        peerHeaps.put(peer, bytes);
+        update();
+    }
 
     private void update() {
         upgrading = peerHeaps.containsValue(OLD_RELEASE);
-        smallestHeap = peerHeaps.values().stream().filter(bytes -> bytes != OLD_RELEASE).reduce(heapBytes, Math::min);
+        smallestHeap = peerHeaps.values().stream()
+                .filter(bytes -> bytes != OLD_RELEASE)
+                .reduce(heapBytes, Math::min);
     }
 }

@@ -26,7 +26,10 @@ public final class ValueCopies {
      *
      * @param engineBytes the heap for data; empty for an engine on disk
      */
-    public ValueCopies(MvccStore store, OptionalLong engineBytes) { this.store = store; this.engineBytes = engineBytes; }
+    public ValueCopies(MvccStore store, OptionalLong engineBytes) {
+        this.store = store;
+        this.engineBytes = engineBytes;
+    }
 
     /**
      * Reserves the bytes that the command would copy now, and returns them for {@link #release}.
@@ -42,24 +45,38 @@ public final class ValueCopies {
         return bytes;
     }
 
-    public void release(long bytes) { if (bytes > 0) { inFlightBytes.addAndGet(-bytes); } }
+    public void release(long bytes) {
+        if (bytes > 0) {
+            inFlightBytes.addAndGet(-bytes);
+        }
+    }
 
     private long copiedBy(Command command) {
-        if (command instanceof Command.Asked asked) { return copiedBy(asked.command()); }
-        if (command instanceof Command.Txn txn) { return copiedBy(txn.request()); }
+        if (command instanceof Command.Asked asked) {
+            return copiedBy(asked.command());
+        }
+        if (command instanceof Command.Txn txn) {
+            return copiedBy(txn.request());
+        }
         return command instanceof Command.Put put ? copiedBy(put.request()) : 0;
     }
 
-    private long copiedBy(TxnRequest txn) { return Math.max(copiedBy(txn.getSuccessList()), copiedBy(txn.getFailureList())); }
+    private long copiedBy(TxnRequest txn) {
+        return Math.max(copiedBy(txn.getSuccessList()), copiedBy(txn.getFailureList()));
+    }
 
     private long copiedBy(List<RequestOp> ops) {
         long bytes = 0;
-        for (RequestOp op : ops) { bytes += op.hasRequestTxn() ? copiedBy(op.getRequestTxn()) : copiedBy(op.getRequestPut()); }
+        for (RequestOp op : ops) {
+            bytes += op.hasRequestTxn() ? copiedBy(op.getRequestTxn()) : copiedBy(op.getRequestPut());
+        }
         return bytes;
     }
 
     private long copiedBy(PutRequest put) {
-        if (!put.getIgnoreValue()) { return 0; }
+        if (!put.getIgnoreValue()) {
+            return 0;
+        }
         return store.read(view -> {
             Head head = view.head(Key.of(put.getKey()));
             return head == null ? 0 : head.value().size();

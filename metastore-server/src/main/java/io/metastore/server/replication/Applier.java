@@ -139,9 +139,9 @@ public final class Applier implements ReplicatedStateMachine {
             if (entry.index() < last.index() && state.isBatchLarge()) {
                 // Staging is slower than a commit between entries.
                 commit(entry);
-respond(answers, forwarded); // the next entry may take long
-answers.clear();
-forwarded = null;
+                respond(answers, forwarded); // the next entry may take long
+                answers.clear();
+                forwarded = null;
                 since = slow.now();
                 clock = System.nanoTime();
             }
@@ -149,17 +149,19 @@ forwarded = null;
         commit(last);
         slow.written(since, batch.size());
         respond(answers, forwarded);
-workingSince = 0;
-}
+        workingSince = 0;
+    }
 
     /**
      * Responses are sent after the events of their batch. Otherwise a client that writes again at once could get both
      * changes in one watch response, where etcd sends one for each revision.
      */
-private static void respond(Map<LoopContext, List<Runnable>> answers, @Nullable List<ForwardedProposal> forwarded) {
-answers.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
-if (forwarded != null) { forwarded.forEach(ForwardedProposal::applied); }
-}
+    private static void respond(Map<LoopContext, List<Runnable>> answers, @Nullable List<ForwardedProposal> forwarded) {
+        answers.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
+        if (forwarded != null) {
+            forwarded.forEach(ForwardedProposal::applied);
+        }
+    }
 
     /**
      * Whether the apply thread has been busy with the same entries for that long: a large request, as a rule.

@@ -111,8 +111,6 @@ class LeaseKeeperTest {
             return outcome;
         }
 
-
-
         void applyAll() {
             List<Runnable> all = List.copyOf(waiting);
             waiting.clear();
@@ -272,32 +270,28 @@ class LeaseKeeperTest {
         assertThat(log.state.store().liveKeys()).isZero();
     }
 
-@Test
-void largeLeaseExpiresInOneRevisionOnceAllMembersCanApplyIt() {
-AtomicBoolean upgraded = new AtomicBoolean();
-LeaseKeeper guarded = keeper(false, id -> id != 1 || upgraded.get());
-guarded.round();
-grant(1, 10);
-grant(2, 10);
-for (int i = 0; i < 5; i++) { put(i + "k".repeat(1 << 20), 1); }
-long revision = log.state.store().currentRevision();
-advance(Duration.ofSeconds(10));
+    @Test
+    void largeLeaseExpiresInOneRevisionOnceAllMembersCanApplyIt() {
+        AtomicBoolean upgraded = new AtomicBoolean();
+        LeaseKeeper guarded = keeper(false, id -> id != 1 || upgraded.get());
+        guarded.round();
+        grant(1, 10);
+        grant(2, 10);
+        for (int i = 0; i < 5; i++) {
+            put(i + "k".repeat(1 << 20), 1);
+        }
+        long revision = log.state.store().currentRevision();
+        advance(Duration.ofSeconds(10));
 
-guarded.round();
-assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(2L), 2));
+        guarded.round();
+        assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(2L), 2));
 
-upgraded.set(true);
-advance(Duration.ofSeconds(3));
-guarded.round();
-assertThat(log.state.store().liveKeys()).isZero();
-assertThat(log.state.store().currentRevision()).isEqualTo(revision + 1);
-}
-
-
-
-
-
-
+        upgraded.set(true);
+        advance(Duration.ofSeconds(3));
+        guarded.round();
+        assertThat(log.state.store().liveKeys()).isZero();
+        assertThat(log.state.store().currentRevision()).isEqualTo(revision + 1);
+    }
 
     @Test
     void aBatchThatIsNeverAnsweredDoesNotStopTheOthers() {

@@ -19,9 +19,15 @@ class ValueCopiesTest {
     @Test
     void copiesInFlightCountTowardsTheEngineHeap() {
         PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
-        Command copy = new Command.Txn(TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put.clone().setIgnoreValue(true))).build());
+        Command copy = new Command.Txn(TxnRequest.newBuilder()
+                .addFailure(RequestOp.newBuilder().setRequestPut(put.clone().setIgnoreValue(true)))
+                .build());
         try (StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT)) {
-            state.apply(new Command.Put(put.setValue(ByteString.copyFrom(new byte[100_000])).build()), 1, 1);
+            state.apply(
+                    new Command.Put(
+                            put.setValue(ByteString.copyFrom(new byte[100_000])).build()),
+                    1,
+                    1);
             state.commit(1, 1);
             ValueCopies copies = new ValueCopies(state.store(), OptionalLong.of(250_000));
 

@@ -47,7 +47,7 @@ class LargeDeleteIT {
         Program small = Binaries.metastore().withEnvironment("METASTORE_HEAP", "96m");
         try (ProcessMember member = new ProcessMember(small, directory.resolve("data")).start()) {
             ManagedChannel channel = member.channel();
-fill(channel);
+            fill(channel);
             assertThat(count(channel)).isEqualTo(KEYS);
             deleteAll(channel);
             Eventually.await(PATIENCE, () -> "all are deleted\n" + member.logTail(), () -> count(channel) == 0);

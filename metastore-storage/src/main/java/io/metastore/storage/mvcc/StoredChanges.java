@@ -19,7 +19,7 @@ public final class StoredChanges extends AbstractList<Change> {
     private final long firstRevision;
     private final long lastRevision;
     private final int size;
-private final List<KeyRange> bounds;
+    private final List<KeyRange> bounds;
 
     private final List<Change> page = new ArrayList<>();
     private int pageStart;
@@ -28,10 +28,14 @@ private final List<KeyRange> bounds;
         this.history = history;
         this.firstRevision = firstRevision;
         this.lastRevision = lastRevision;
-        this.size = size; this.bounds = bounds; }
+        this.size = size;
+        this.bounds = bounds;
+    }
 
-/** A few ranges that contain all changed keys. */
-public List<KeyRange> bounds() { return bounds; }
+    /** A few ranges that contain all changed keys. */
+    public List<KeyRange> bounds() {
+        return bounds;
+    }
 
     @Override
     public int size() {

@@ -43,6 +43,9 @@ public final class WriteTxn implements ReadView {
     /** The heap for one chunk. The puts of one request of the default maximum size fit. */
     private static final int CHUNK_BYTES = 6 << 20;
 
+    /** Later chunks are small enough to die in the young generation. Full collections could cause an election. */
+    private static final int LATER_CHUNK_BYTES = 512 << 10;
+
     /** The heap for one change, in addition to the copies of its key and value. */
     private static final int CHANGE_BYTES = 400;
 
@@ -68,7 +71,7 @@ public final class WriteTxn implements ReadView {
 
     // State of the open batch.
     private final ChangedRanges changedRanges = new ChangedRanges();
-private long chunkBytes;
+    private long chunkBytes;
     private long eventBytes;
     private int records;
     private long stagedRevision;
@@ -302,10 +305,11 @@ private long chunkBytes;
     public List<Change> publish() {
         assert sub == NO_CHANGE : "commit inside a command";
         List<Change> published = changes;
-if (streamsChanges) {
-changedRanges.addAll(changes);
-published = new StoredChanges(store.history(), store.currentRevision() + 1, lastRevision, records, changedRanges.toList());
-}
+        if (streamsChanges) {
+            changedRanges.addAll(changes);
+            published = new StoredChanges(
+                    store.history(), store.currentRevision() + 1, lastRevision, records, changedRanges.toList());
+        }
         putNewestVersions();
         store.write(batch, pending, deltas, records, lastRevision, compactMark);
         clear();
@@ -322,7 +326,7 @@ published = new StoredChanges(store.history(), store.currentRevision() + 1, last
         putNewestVersions();
         store.stage(otherRows, pending, deltas);
         changedRanges.addAll(changes);
-stagedRevision = revision();
+        stagedRevision = revision();
         streamsChanges = true;
         clearChunk();
         onStaged.run();
@@ -349,7 +353,7 @@ stagedRevision = revision();
     private void clear() {
         clearChunk();
         changedRanges.clear();
-eventBytes = 0;
+        eventBytes = 0;
         records = 0;
         stagedRevision = 0;
         streamsChanges = false;
@@ -384,7 +388,7 @@ eventBytes = 0;
 
     private KeyVersion add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable KeyVersion before) {
         // Checked before the change, so that a single large value takes the normal path.
-        if (chunkBytes > maxChunkBytes) {
+        if (chunkBytes > (stagedRevision == 0 ? maxChunkBytes : Math.min(maxChunkBytes, LATER_CHUNK_BYTES))) {
             stage();
         }
         streamsChanges |= eventBytes > MAX_EVENT_BYTES;

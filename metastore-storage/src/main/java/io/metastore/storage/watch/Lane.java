@@ -159,7 +159,7 @@ final class Lane implements Runnable {
         if (batch.isGap()) {
             offerMatched();
             skipTo(batch.from());
-skipTo(batch.to(), batch.gap());
+            skipTo(batch.to(), batch.gap());
             return;
         }
         if (batch.to() <= revision) {
@@ -191,10 +191,12 @@ skipTo(batch.to(), batch.gap());
     /**
      * Skips a gap whose changes are only in the store.
      */
-    private void skipTo(long newRevision) { skipTo(newRevision, List.of(KeyRange.ALL)); }
+    private void skipTo(long newRevision) {
+        skipTo(newRevision, List.of(KeyRange.ALL));
+    }
 
-/** Watchers outside the changed ranges stay synced. */
-private void skipTo(long newRevision, List<KeyRange> changed) {
+    /** Watchers outside the changed ranges stay synced. */
+    private void skipTo(long newRevision, List<KeyRange> changed) {
         assert matchedGroups.isEmpty();
         recent.clear();
         if (newRevision <= revision) {
@@ -203,7 +205,10 @@ private void skipTo(long newRevision, List<KeyRange> changed) {
         long from = revision + 1;
         revision = newRevision;
         for (WatcherGroup group : List.copyOf(groups.values())) {
-if (changed.stream().allMatch(range -> range.intersect(group.interest().range()).isEmpty())) { continue; }
+            if (changed.stream()
+                    .allMatch(range -> range.intersect(group.interest().range()).isEmpty())) {
+                continue;
+            }
             for (int slot = group.size() - 1; slot >= 0; slot--) {
                 Watcher watcher = group.watcher(slot);
                 if (watcher.next() <= newRevision) {

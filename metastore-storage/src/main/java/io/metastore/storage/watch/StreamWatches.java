@@ -390,7 +390,7 @@ public final class StreamWatches {
                         break;
                     }
                     transfer = null;
-subscriber.unreserve();
+                    subscriber.unreserve();
                     written = true;
                     continue;
                 }

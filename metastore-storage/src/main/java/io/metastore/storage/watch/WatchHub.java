@@ -113,7 +113,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         long from = published;
         published = revision;
         if (!lanes.isEmpty()) {
-            Batch batch = changes instanceof StoredChanges stored ? Batch.gap(from, revision, stored.bounds()) : Batch.of(from, revision, changes);
+            Batch batch = changes instanceof StoredChanges stored
+                    ? Batch.gap(from, revision, stored.bounds())
+                    : Batch.of(from, revision, changes);
             for (Lane lane : lanes) {
                 lane.post(batch);
             }

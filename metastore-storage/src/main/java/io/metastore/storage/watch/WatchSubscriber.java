@@ -49,6 +49,6 @@ public interface WatchSubscriber {
     /** Called once for each admitted watch when it is removed. */
     default void releaseWatch(KeyRange range) {}
 
-/** Releases memory that {@link #reserve} granted and no response has used. */
-default void unreserve() {}
+    /** Releases memory that {@link #reserve} granted and no response has used. */
+    default void unreserve() {}
 }

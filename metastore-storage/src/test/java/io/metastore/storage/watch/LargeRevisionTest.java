@@ -136,13 +136,13 @@ class LargeRevisionTest {
         assertThat(client.eventsOf(2)).hasSize(2);
     }
 
-@Test
-void watchOfOtherKeysSurvivesACompactionRightAfterALargeRevision() {
-watch(1, "x", "", false);
-deleteAllAndPut();
-store.compact(4);
-read(Long.MAX_VALUE);
+    @Test
+    void watchOfOtherKeysSurvivesACompactionRightAfterALargeRevision() {
+        watch(1, "x", "", false);
+        deleteAllAndPut();
+        store.compact(4);
+        read(Long.MAX_VALUE);
 
-assertThat(responsesOf(1)).extracting(WatchResponse::getEventsCount).containsExactly(1);
-}
+        assertThat(responsesOf(1)).extracting(WatchResponse::getEventsCount).containsExactly(1);
+    }
 }

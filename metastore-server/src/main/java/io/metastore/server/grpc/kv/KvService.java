@@ -20,6 +20,7 @@ import io.metastore.server.grpc.kv.UnaryCalls.Answer;
 import io.metastore.server.grpc.wire.EncodedResponse;
 import io.metastore.server.grpc.wire.Request;
 import io.metastore.server.grpc.wire.ResponseHeaders;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.ValueCopies;
 import io.metastore.server.replication.OutcomeListener;
 import io.metastore.server.replication.Proposer;
@@ -28,7 +29,6 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
-import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandAccess;
 import io.metastore.storage.state.Outcome;
@@ -53,7 +53,7 @@ public final class KvService {
 
     private final MvccStore store;
     private final ClusterLimits limits;
-private final ValueCopies copies;
+    private final ValueCopies copies;
     private final AlarmStore alarms;
     private final Proposer proposer;
     private final ReadGate gate;
@@ -72,7 +72,8 @@ private final ValueCopies copies;
             ReadGate gate,
             ResponseHeaders headers,
             SpaceAlarm space,
-            ClusterLimits limits, ValueCopies copies,
+            ClusterLimits limits,
+            ValueCopies copies,
             Access access,
             int maxTxnOps,
             UnaryCalls calls,
@@ -82,7 +83,7 @@ private final ValueCopies copies;
         this.traffic = traffic;
         this.store = state.store();
         this.limits = limits;
-this.copies = copies;
+        this.copies = copies;
         this.proposer = proposer;
         this.gate = gate;
         this.headers = headers;
@@ -157,7 +158,7 @@ this.copies = copies;
 
     private void propose(Command command, double deletion, Answer answer) {
         Replying replying = new Replying(answer, copies.reserve(command));
-if (deletion > SMALL_DELETION) {
+        if (deletion > SMALL_DELETION) {
             proposer.submitAlone(command, replying);
         } else {
             proposer.submit(command, replying);
@@ -341,13 +342,16 @@ if (deletion > SMALL_DELETION) {
      */
     private final class Replying implements OutcomeListener {
         private final Answer answer;
-private final long copiedBytes;
+        private final long copiedBytes;
 
-Replying(Answer answer, long copiedBytes) { this.answer = answer; this.copiedBytes = copiedBytes; }
+        Replying(Answer answer, long copiedBytes) {
+            this.answer = answer;
+            this.copiedBytes = copiedBytes;
+        }
 
-@Override
-public void applied(Outcome outcome) {
-copies.release(copiedBytes);
+        @Override
+        public void applied(Outcome outcome) {
+            copies.release(copiedBytes);
             if (outcome instanceof Outcome.Applied applied) {
                 answer.reply(reply(applied));
             } else if (outcome instanceof Outcome.Rejected rejected) {
@@ -359,7 +363,7 @@ copies.release(copiedBytes);
 
         @Override
         public void failed(Throwable why) {
-copies.release(copiedBytes);
+            copies.release(copiedBytes);
             answer.fail(why);
         }
     }

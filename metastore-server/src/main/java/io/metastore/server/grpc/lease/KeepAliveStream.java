@@ -48,7 +48,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private boolean halfClosed;
     private boolean closed;
 
-    KeepAliveStream(ServerCallStreamObserver<LeaseKeepAliveResponse> client, LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew, LongSupplier nanoTime) {
+    KeepAliveStream(
+            ServerCallStreamObserver<LeaseKeepAliveResponse> client,
+            LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew,
+            LongSupplier nanoTime) {
         this.client = client;
         this.renew = renew;
         this.nanoTime = nanoTime;
@@ -74,22 +77,31 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     @Override
     public void onCompleted() {
-        synchronized (this) { halfClosed = true; }
+        synchronized (this) {
+            halfClosed = true;
+        }
         advance();
     }
 
     @Override
-    public void onError(Throwable gone) { onCancel(); }
+    public void onError(Throwable gone) {
+        onCancel();
+    }
 
     /** Starts renewals outside the lock, and in a loop because they may complete at once. */
     private void advance() {
         synchronized (this) {
-            if (advancing) { return; }
+            if (advancing) {
+                return;
+            }
             advancing = true;
         }
         for (Long next = takeNext(); next != null; next = takeNext()) {
             long id = next;
-            renew.apply(id).whenComplete((response, failure) -> { respond(id, response, failure); advance(); });
+            renew.apply(id).whenComplete((response, failure) -> {
+                respond(id, response, failure);
+                advance();
+            });
         }
     }
 
@@ -114,7 +126,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     private synchronized void respond(long id, LeaseKeepAliveResponse response, @Nullable Throwable failure) {
-        if (closed) { return; }
+        if (closed) {
+            return;
+        }
         if (failure != null) {
             closed = true;
             client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
@@ -123,8 +137,14 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         client.onNext(response);
         unanswered--;
         Integer waiting = stalled.remove(id);
-        if (waiting == null) { current = null; } else { queued.addAll(Collections.nCopies(waiting, id)); }
+        if (waiting == null) {
+            current = null;
+        } else {
+            queued.addAll(Collections.nCopies(waiting, id));
+        }
     }
 
-    private synchronized void onCancel() { closed = true; }
+    private synchronized void onCancel() {
+        closed = true;
+    }
 }

@@ -22,13 +22,13 @@ import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.grpc.wire.UnaryResponse;
 import io.metastore.server.lease.LeaseAuthority;
 import io.metastore.server.lease.LeaseAuthority.LeaseTime;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
-import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.CommandAccess;
 import io.metastore.storage.state.Outcome;
@@ -55,9 +55,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private static final int MAX_ID_CHOICES = 10;
 
     /** The heap for a key in a response, in addition to its bytes. */
-private static final int LISTED_KEY_BYTES = 96;
+    private static final int LISTED_KEY_BYTES = 96;
 
-private final Parts parts;
+    private final Parts parts;
 
     /**
      * The service's dependencies.
@@ -79,14 +79,17 @@ private final Parts parts;
             Supplier<List<Long>> idsByRemaining,
             IntSupplier count,
             int maxLeases,
-            Lessor lessor, ClusterLimits limits, long maxResponseBytes,
+            Lessor lessor,
+            ClusterLimits limits,
+            long maxResponseBytes,
             Executor readers,
             Executor urgentReaders,
             LongSupplier revision,
             ResponseHeaders headers,
             Access access,
             long minTtlSeconds,
-            LongSupplier randomId, LongSupplier nanoTime) {}
+            LongSupplier randomId,
+            LongSupplier nanoTime) {}
 
     public LeaseService(Parts parts) {
         this.parts = parts;
@@ -146,10 +149,16 @@ private final Parts parts;
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-private CompletableFuture<Void> requireNotTooLarge(long id) {
-if (!parts.limits.isUpgrading()) { return CompletableFuture.completedFuture(null); }
-return readOn(parts.readers, () -> parts.limits.canRevoke(id)).thenAccept(fits -> { if (!fits) { throw EtcdError.REQUEST_TOO_LARGE.exception(); } });
-}
+    private CompletableFuture<Void> requireNotTooLarge(long id) {
+        if (!parts.limits.isUpgrading()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return readOn(parts.readers, () -> parts.limits.canRevoke(id)).thenAccept(fits -> {
+            if (!fits) {
+                throw EtcdError.REQUEST_TOO_LARGE.exception();
+            }
+        });
+    }
 
     private CompletableFuture<Outcome> submit(Credentials caller, Command command) {
         try {
@@ -174,15 +183,19 @@ return readOn(parts.readers, () -> parts.limits.canRevoke(id)).thenAccept(fits -
                     .withDescription("too many leases: the limit is " + parts.maxLeases + " (--max-leases)")
                     .asRuntimeException();
         }
-if (parts.count.getAsInt() >= parts.limits.maxLeases()) {
-throw Status.RESOURCE_EXHAUSTED.withDescription("too many leases: the smallest member has memory for " + parts.limits.maxLeases() + " (--memory-budget)").asRuntimeException();
-}
+        if (parts.count.getAsInt() >= parts.limits.maxLeases()) {
+            throw Status.RESOURCE_EXHAUSTED
+                    .withDescription("too many leases: the smallest member has memory for " + parts.limits.maxLeases()
+                            + " (--memory-budget)")
+                    .asRuntimeException();
+        }
     }
 
     @Override
     public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> client) {
         Credentials caller = Credentials.current();
-        return new KeepAliveStream((ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller), parts.nanoTime);
+        return new KeepAliveStream(
+                (ServerCallStreamObserver<LeaseKeepAliveResponse>) client, id -> renew(id, caller), parts.nanoTime);
     }
 
     /**
@@ -214,7 +227,8 @@ throw Status.RESOURCE_EXHAUSTED.withDescription("too many leases: the smallest m
                 return CompletableFuture.completedFuture(auth);
             }
             return readOn(readers, () -> {
-                Access.require(check.apply(new CommandAccess(auth, caller, parts.lessor::scanKeys, parts.lessor::endsOf)));
+                Access.require(
+                        check.apply(new CommandAccess(auth, caller, parts.lessor::scanKeys, parts.lessor::endsOf)));
                 parts.access.requireUnchangedSince(auth);
                 return auth;
             });
@@ -266,9 +280,11 @@ throw Status.RESOURCE_EXHAUSTED.withDescription("too many leases: the smallest m
                 .setGrantedTTL(time.grantedSeconds());
         if (request.getKeys() && !time.equals(LeaseTime.UNKNOWN)) {
             long bytes = 0;
-for (Key key : parts.lessor.scanKeys(request.getID())) {
-bytes += LISTED_KEY_BYTES + key.length();
-if (bytes > parts.maxResponseBytes) { throw new ResponseTooLargeException(bytes, parts.maxResponseBytes); }
+            for (Key key : parts.lessor.scanKeys(request.getID())) {
+                bytes += LISTED_KEY_BYTES + key.length();
+                if (bytes > parts.maxResponseBytes) {
+                    throw new ResponseTooLargeException(bytes, parts.maxResponseBytes);
+                }
                 response.addKeys(com.google.protobuf.ByteString.copyFrom(key.bytes()));
             }
         }

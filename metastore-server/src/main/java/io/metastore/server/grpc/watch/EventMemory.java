@@ -147,11 +147,11 @@ final class EventMemory {
     private void releaseAll() {
         cancelExpiry();
         releaseSent();
-releaseGranted();
-}
+        releaseGranted();
+    }
 
-void releaseGranted() {
-if (granted > 0) {
+    void releaseGranted() {
+        if (granted > 0) {
             budget.give(granted);
             granted = 0;
         }

@@ -253,8 +253,10 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         return eventMemory.reserve(eventBytes);
     }
 
-@Override
-public void unreserve() { eventMemory.releaseGranted(); }
+    @Override
+    public void unreserve() {
+        eventMemory.releaseGranted();
+    }
 
     @Override
     public @Nullable String admitWatch(KeyRange range) {

@@ -21,7 +21,12 @@ class KeepAliveStreamTest {
     void stalledRenewalDoesNotHoldUpOtherLeases() {
         AtomicLong time = new AtomicLong();
         CompletableFuture<Void> applied = new CompletableFuture<>();
-        KeepAliveStream stream = new KeepAliveStream(new Call(), id -> (id == 1 ? applied : CompletableFuture.<Void>completedFuture(null)).thenApply(done -> LeaseKeepAliveResponse.newBuilder().setID(id).build()), time::get);
+        KeepAliveStream stream = new KeepAliveStream(
+                new Call(),
+                id -> (id == 1 ? applied : CompletableFuture.<Void>completedFuture(null))
+                        .thenApply(done ->
+                                LeaseKeepAliveResponse.newBuilder().setID(id).build()),
+                time::get);
 
         send(stream, 1, 2);
         assertThat(responses).isEmpty();
@@ -46,40 +51,52 @@ class KeepAliveStreamTest {
     }
 
     private final class Call extends ServerCallStreamObserver<LeaseKeepAliveResponse> {
-@Override
-public void request(int count) { requested += count; }
+        @Override
+        public void request(int count) {
+            requested += count;
+        }
 
-@Override
-public void onNext(LeaseKeepAliveResponse response) { responses.add(response.getID()); }
+        @Override
+        public void onNext(LeaseKeepAliveResponse response) {
+            responses.add(response.getID());
+        }
 
-@Override
-public void onCompleted() { completed = true; }
+        @Override
+        public void onCompleted() {
+            completed = true;
+        }
 
-@Override
-public void onError(Throwable failure) { throw new AssertionError(failure); }
+        @Override
+        public void onError(Throwable failure) {
+            throw new AssertionError(failure);
+        }
 
-@Override
-public boolean isReady() { return true; }
+        @Override
+        public boolean isReady() {
+            return true;
+        }
 
-@Override
-public boolean isCancelled() { return false; }
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
 
-@Override
-public void disableAutoRequest() {}
+        @Override
+        public void disableAutoRequest() {}
 
-@Override
-public void disableAutoInboundFlowControl() {}
+        @Override
+        public void disableAutoInboundFlowControl() {}
 
-@Override
-public void setOnReadyHandler(Runnable handler) {}
+        @Override
+        public void setOnReadyHandler(Runnable handler) {}
 
-@Override
-public void setOnCancelHandler(Runnable handler) {}
+        @Override
+        public void setOnCancelHandler(Runnable handler) {}
 
-@Override
-public void setCompression(String name) {}
+        @Override
+        public void setCompression(String name) {}
 
-@Override
-public void setMessageCompression(boolean enable) {}
-
-}}
+        @Override
+        public void setMessageCompression(boolean enable) {}
+    }
+}

@@ -34,13 +34,13 @@ import io.metastore.server.grpc.auth.AccessCheck;
 import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.Leader;
 import io.metastore.server.lease.LeaseKeeper;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.mvcc.MvccConfig;
-import io.metastore.storage.state.ClusterLimits;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
@@ -73,8 +73,9 @@ class LeaseServiceTest {
 
     private final AtomicLong time = new AtomicLong();
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-private long peerHeapBytes;
-private final ClusterLimits limits = new ClusterLimits(state, 22, 1 << 20, peer -> CompletableFuture.completedFuture(Optional.of(peerHeapBytes)));
+    private long peerHeapBytes;
+    private final ClusterLimits limits = new ClusterLimits(
+            state, 22, 1 << 20, peer -> CompletableFuture.completedFuture(Optional.of(peerHeapBytes)));
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final Deque<Long> randomIds = new ArrayDeque<>();
     private final LeaseKeeper keeper = new LeaseKeeper(
@@ -126,14 +127,17 @@ private final ClusterLimits limits = new ClusterLimits(state, 22, 1 << 20, peer 
                 queue::idsByRemaining,
                 queue::size,
                 Integer.MAX_VALUE,
-                state.leases(), limits, 10_000,
+                state.leases(),
+                limits,
+                10_000,
                 task -> readers.execute(task),
                 task -> urgentReaders.execute(task),
                 () -> state.store().currentRevision(),
                 new ResponseHeaders(11, 22, () -> TERM),
                 access,
                 LeaseService.minTtlSeconds(Duration.ofMillis(100), ELECTION),
-                () -> randomIds.remove(), time::get));
+                () -> randomIds.remove(),
+                time::get));
         server = InProcessServerBuilder.forName("lease-service-test")
                 .directExecutor()
                 .addService(ServerInterceptors.intercept(service, new AccessCheck(access, false)))
@@ -264,31 +268,40 @@ private final ClusterLimits limits = new ClusterLimits(state, 22, 1 << 20, peer 
     }
 
     private void peerReports(long heapBytes) {
-submit(new Command.FoundCluster(List.of(new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false))));
-peerHeapBytes = heapBytes;
-limits.tick();
-}
+        submit(new Command.FoundCluster(
+                List.of(new Member(7, "peer", List.of("http://peer:2380"), List.of("http://peer:2380"), false))));
+        peerHeapBytes = heapBytes;
+        limits.tick();
+    }
 
-@Test
-void smallestMemberLimitsTheNumberOfLeases() {
-peerReports(7000);
-grant(1, 60);
-grant(2, 60);
+    @Test
+    void smallestMemberLimitsTheNumberOfLeases() {
+        peerReports(7000);
+        grant(1, 60);
+        grant(2, 60);
 
-assertThatThrownBy(() -> grant(3, 60)).hasMessageContaining("RESOURCE_EXHAUSTED").hasMessageContaining("has memory for 2 (--memory-budget)");
-}
+        assertThatThrownBy(() -> grant(3, 60))
+                .hasMessageContaining("RESOURCE_EXHAUSTED")
+                .hasMessageContaining("has memory for 2 (--memory-budget)");
+    }
 
-@Test
-void keysOfALeaseAreSubjectToTheResponseLimit() {
-grant(5, 60);
-for (int i = 0; i < 200; i++) { put("k" + i, 5); }
+    @Test
+    void keysOfALeaseAreSubjectToTheResponseLimit() {
+        grant(5, 60);
+        for (int i = 0; i < 200; i++) {
+            put("k" + i, 5);
+        }
 
-assertThatThrownBy(() -> client.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build())).hasMessageContaining("RESOURCE_EXHAUSTED");
-}
+        assertThatThrownBy(() -> client.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
+                        .setID(5)
+                        .setKeys(true)
+                        .build()))
+                .hasMessageContaining("RESOURCE_EXHAUSTED");
+    }
 
-@Test
-void largeRevokeIsRefusedOnlyWhileAPeerRunsTheOldRelease() {
-peerReports(0);
+    @Test
+    void largeRevokeIsRefusedOnlyWhileAPeerRunsTheOldRelease() {
+        peerReports(0);
         grant(5, 60);
         for (int i = 0; i < 2000; i++) {
             put("k" + i, 5);
@@ -297,8 +310,8 @@ peerReports(0);
 
         assertRefused(EtcdError.REQUEST_TOO_LARGE, () -> client.leaseRevoke(revoke));
 
-peerReports(1 << 20);
-client.leaseRevoke(revoke);
+        peerReports(1 << 20);
+        client.leaseRevoke(revoke);
         assertThat(state.leases().size()).isZero();
     }
 

@@ -22,15 +22,28 @@ public final class ChangedRanges {
             KeyRange last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
             if (last == null || (change.revision().main() != revision && bytes < MAX_BYTES)) {
                 revision = change.revision().main();
-                bytes += last == null ? 0 : RANGE_BYTES + last.start().length() + Objects.requireNonNull(last.end()).length();
+                bytes += last == null
+                        ? 0
+                        : RANGE_BYTES
+                                + last.start().length()
+                                + Objects.requireNonNull(last.end()).length();
                 ranges.add(KeyRange.ofKey(key));
             } else if (!last.contains(key)) {
-                ranges.set(ranges.size() - 1, last.endsAfter(key) ? new KeyRange(key, last.end()) : new KeyRange(last.start(), key.successor()));
+                ranges.set(
+                        ranges.size() - 1,
+                        last.endsAfter(key)
+                                ? new KeyRange(key, last.end())
+                                : new KeyRange(last.start(), key.successor()));
             }
         }
     }
 
-    public List<KeyRange> toList() { return List.copyOf(ranges); }
+    public List<KeyRange> toList() {
+        return List.copyOf(ranges);
+    }
 
-    public void clear() { ranges.clear(); bytes = 0; }
+    public void clear() {
+        ranges.clear();
+        bytes = 0;
+    }
 }

@@ -20,6 +20,8 @@ public final class IndexCursor {
 
     private static final int MIN_STREAMED_KEYS = 256;
     private static final int MAX_STREAMED_PAGE_KEYS = 2048;
+    private static final int ONE_PASS_INDEXED_PAGES = 8;
+    private static final int ONE_PASS_PAGE_KEYS = 1024;
 
     private final ReadTxn txn;
     private final boolean reverse;
@@ -30,6 +32,7 @@ public final class IndexCursor {
     private int position;
     private int pagesRead;
     private long keysToStream;
+    private boolean onePass;
     private boolean changed;
 
     /**
@@ -48,6 +51,12 @@ public final class IndexCursor {
     /** Reads the next {@code keys} keys of an ascending cursor without adding them to the index, if they are many. */
     IndexCursor streaming(long keys) {
         keysToStream = keys < MIN_STREAMED_KEYS ? 0 : keys;
+        return this;
+    }
+
+    /** Adds only the first pages of an ascending cursor to the index. */
+    IndexCursor onePass() {
+        onePass = true;
         return this;
     }
 
@@ -118,6 +127,9 @@ public final class IndexCursor {
     }
 
     private IndexPage load(KeyIndex index, KeyRange range) {
+        if (onePass && pagesRead >= ONE_PASS_INDEXED_PAGES) {
+            return index.readOnce(range, revision, ONE_PASS_PAGE_KEYS);
+        }
         if (keysToStream <= 0) {
             return index.load(range, reverse, revision);
         }

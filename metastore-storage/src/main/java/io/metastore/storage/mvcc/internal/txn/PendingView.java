@@ -49,7 +49,7 @@ public final class PendingView implements HeadSource {
     /** Like {@link #heads}, for a caller that changes each key before it requests the next. */
     public Heads headsToChange(KeyRange range) {
         List<PendingKeys.Version> overlay = List.copyOf(pending.in(range).values());
-        return new Merge(stored().heads(range, false), overlay.iterator(), false);
+        return new Merge(stored().onePass(range), overlay.iterator(), false);
     }
 
     @Override

@@ -57,6 +57,11 @@ public final class PublishedView implements HeadSource {
         return resolveAll(new IndexCursor(txn, range, false, revision, true).streaming(keys));
     }
 
+    /** Like {@link #heads} in key order, for keys that will not be read again. */
+    Heads onePass(KeyRange range) {
+        return resolveAll(new IndexCursor(txn, range, false, revision, true).onePass());
+    }
+
     private Heads resolveAll(IndexCursor cursor) {
         return () -> {
             for (KeyVersion newest = cursor.next(); newest != null; newest = cursor.next()) {

@@ -124,7 +124,9 @@ final class ClientServerFactory {
         RunningMember serve(BooleanSupplier failed) throws IOException {
             listeners.clients().close();
             GrpcServer grpc = closer.register(GrpcServer.start(settings, services, front, failed));
-grpc.drainWhile(() -> !failed.getAsBoolean() && replica.raft().leadership().hasLeader() && replica.proposer().pendingCommands() > 0);
+            grpc.drainWhile(() -> !failed.getAsBoolean()
+                    && replica.raft().leadership().hasLeader()
+                    && replica.proposer().pendingCommands() > 0);
             if (config.http().gateway() && !settings.listen().isEmpty()) {
                 // Delayed, so that it slows down neither start-up nor the first clients.
                 var unused = threads.timer()

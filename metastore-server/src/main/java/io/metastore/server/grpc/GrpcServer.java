@@ -60,8 +60,8 @@ public final class GrpcServer implements AutoCloseable {
     private static final int MAX_RESETS_PER_WINDOW = 20_000;
 
     private static final long GRACE_MILLIS = 200;
-private static final int MAX_GRACE_PERIODS = 10;
-private static final int RESET_WINDOW_SECONDS = 30;
+    private static final int MAX_GRACE_PERIODS = 10;
+    private static final int RESET_WINDOW_SECONDS = 30;
     private static final int MAX_CALLS_PER_CONNECTION = Integer.MAX_VALUE;
     /**
      * Compressed requests are accepted. As in etcd, responses do not advertise this, which saves a
@@ -76,7 +76,7 @@ private static final int RESET_WINDOW_SECONDS = 30;
     private final List<Channel> httpPorts;
     private final AcceptedConnections connections;
     private final List<SocketAddress> addresses;
-private volatile BooleanSupplier draining = () -> false;
+    private volatile BooleanSupplier draining = () -> false;
 
     private GrpcServer(
             EventLoopGroup acceptLoop,
@@ -352,21 +352,21 @@ private volatile BooleanSupplier draining = () -> false;
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 
-/** Extends the grace period of {@link #close} while writes are in flight: a client cannot safely retry those. */
-public void drainWhile(BooleanSupplier writesInFlight) {
-draining = writesInFlight;
-}
+    /** Extends the grace period of {@link #close} while writes are in flight: a client cannot safely retry those. */
+    public void drainWhile(BooleanSupplier writesInFlight) {
+        draining = writesInFlight;
+    }
 
-private boolean awaitCalls(Server server) throws InterruptedException {
-for (int period = 0; period < MAX_GRACE_PERIODS; period++) {
-if (server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
-return true;
-}
-if (!draining.getAsBoolean()) {
-// The response to the last write may still be queued.
-return period > 0 && server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS);
-}
-}
-return false;
-}
+    private boolean awaitCalls(Server server) throws InterruptedException {
+        for (int period = 0; period < MAX_GRACE_PERIODS; period++) {
+            if (server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {
+                return true;
+            }
+            if (!draining.getAsBoolean()) {
+                // The response to the last write may still be queued.
+                return period > 0 && server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+        return false;
+    }
 }

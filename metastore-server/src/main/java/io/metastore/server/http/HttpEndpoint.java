@@ -136,6 +136,11 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
         serve(stream);
     }
 
+    @Override
+    public boolean permitsGrpcFrom(String origin) {
+        return access != null && new OriginPolicy(access).lists(origin);
+    }
+
     /** Discards a request body as it arrives. The remaining endpoints read none, and it may be large. */
     private static final class BodyDropper extends ChannelInboundHandlerAdapter {
         @Override

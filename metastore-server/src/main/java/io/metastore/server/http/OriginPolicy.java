@@ -31,9 +31,13 @@ final class OriginPolicy {
         return origins.contains(origin) ? origin : null;
     }
 
+    boolean lists(String origin) {
+        return allowsAny || origins.contains(origin);
+    }
+
     boolean permits(HttpHeaders request, boolean tls) {
         String origin = request.get(HttpHeaderNames.ORIGIN);
-        if (origin == null || corsOrigin(request) != null) {
+        if (origin == null || lists(origin)) {
             return true;
         }
         // This header survives a proxy that rewrites Host, but browsers do not always send it.

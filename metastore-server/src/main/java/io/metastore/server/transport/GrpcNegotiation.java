@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
+import io.metastore.server.admission.HttpAdmission;
 import io.metastore.server.audit.Origin;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -78,7 +79,7 @@ public final class GrpcNegotiation implements InternalProtocolNegotiator.Protoco
         handler.decoder().frameListener(new BandwidthProbes(handler.decoder().frameListener(), output));
 
         if (offer.http() != null) {
-            StreamRouter.install(handler, offer.http());
+            StreamRouter.install(handler, offer.http(), new HttpAdmission(channel));
         }
         channel.pipeline().replace(context.name(), null, handler);
         handler.connection()

@@ -1,5 +1,6 @@
 package io.metastore.server.transport;
 
+import io.metastore.server.admission.HttpAdmission;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.AbstractChannel;
@@ -41,6 +42,7 @@ final class HttpStreamChannel extends AbstractChannel {
     private final ChannelHandlerContext connection;
     private final Http2ConnectionHandler http2;
     private final Http2Stream stream;
+    private final HttpAdmission admission;
     private volatile boolean open = true;
     /** Input that arrived while reading was paused; at most one flow-control window. */
     private @Nullable ByteBuf unread;
@@ -48,11 +50,16 @@ final class HttpStreamChannel extends AbstractChannel {
     private boolean requestComplete;
     private boolean writing;
 
-    HttpStreamChannel(ChannelHandlerContext connection, Http2ConnectionHandler http2, Http2Stream stream) {
+    HttpStreamChannel(
+            ChannelHandlerContext connection,
+            Http2ConnectionHandler http2,
+            Http2Stream stream,
+            HttpAdmission admission) {
         super(connection.channel());
         this.connection = connection;
         this.http2 = http2;
         this.stream = stream;
+        this.admission = admission;
         config.setAllocator(connection.alloc());
     }
 
@@ -69,6 +76,10 @@ final class HttpStreamChannel extends AbstractChannel {
         requestComplete = endOfStream;
         if (unread == null && config.isAutoRead()) {
             deliver(new DefaultHttp2DataFrame(data.retainedSlice(), endOfStream));
+            return bytes;
+        }
+        if (!admission.tryBufferInput(bytes)) {
+            close();
             return bytes;
         }
         unread = (unread == null ? Unpooled.buffer(bytes) : unread).writeBytes(data);
@@ -94,6 +105,7 @@ final class HttpStreamChannel extends AbstractChannel {
         }
         unread = null;
         int bytes = data.readableBytes();
+        admission.releaseInput(bytes);
         deliver(new DefaultHttp2DataFrame(data, requestComplete));
         try {
             if (http2.decoder().flowController().consumeBytes(stream, bytes)) {
@@ -159,6 +171,7 @@ final class HttpStreamChannel extends AbstractChannel {
     protected void doClose() {
         open = false;
         if (unread != null) {
+            admission.releaseInput(unread.readableBytes());
             unread.release();
             unread = null;
         }

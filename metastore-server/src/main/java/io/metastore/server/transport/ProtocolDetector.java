@@ -74,6 +74,11 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
         /** One request, as a channel of HTTP/2 stream frames whose parent is the connection. */
         void http2Stream(Channel stream);
+
+        /** Whether a web page of this origin may make gRPC calls on the same port. */
+        default boolean permitsGrpcFrom(String origin) {
+            return false;
+        }
     }
 
     /** Takes over a connection that speaks gRPC. */

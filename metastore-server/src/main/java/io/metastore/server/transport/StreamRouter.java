@@ -1,5 +1,6 @@
 package io.metastore.server.transport;
 
+import io.metastore.server.admission.HttpAdmission;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -24,9 +25,6 @@ import java.util.List;
  * so routing a call allocates and copies nothing. Confined to the connection's event loop.
  */
 final class StreamRouter extends Http2FrameListenerDecorator {
-    /** gRPC's limits do not see HTTP requests. Browsers and most proxies open at most 100 per connection. */
-    static final int MAX_HTTP_STREAMS = 1000;
-
     private static final AsciiString GRPC = AsciiString.cached("application/grpc");
     /** The iterator of gRPC's header class skips these. */
     private static final List<AsciiString> UNLISTED_HEADERS = List.of(
@@ -38,23 +36,26 @@ final class StreamRouter extends Http2FrameListenerDecorator {
 
     private final Http2ConnectionHandler http2;
     private final ProtocolDetector.Http http;
+    private final HttpAdmission admission;
     private final IntObjectMap<HttpStreamChannel> httpStreams = new IntObjectHashMap<>();
     private int newestStreamId;
 
-    private StreamRouter(Http2ConnectionHandler http2, ProtocolDetector.Http http) {
+    private StreamRouter(Http2ConnectionHandler http2, ProtocolDetector.Http http, HttpAdmission admission) {
         super(http2.decoder().frameListener());
         this.http2 = http2;
         this.http = http;
+        this.admission = admission;
     }
 
-    static void install(Http2ConnectionHandler http2, ProtocolDetector.Http http) {
-        StreamRouter router = new StreamRouter(http2, http);
+    static void install(Http2ConnectionHandler http2, ProtocolDetector.Http http, HttpAdmission admission) {
+        StreamRouter router = new StreamRouter(http2, http, admission);
         http2.decoder().frameListener(router);
         http2.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
                 HttpStreamChannel channel = router.httpStreams.remove(stream.id());
                 if (channel != null) {
+                    admission.requestClosed();
                     channel.streamClosed();
                 }
             }
@@ -75,7 +76,7 @@ final class StreamRouter extends Http2FrameListenerDecorator {
             throws Http2Exception {
         if (streamId > newestStreamId) {
             newestStreamId = streamId;
-            if (!isGrpc(headers)) {
+            if (!isGrpc(headers) || hasForbiddenOrigin(headers)) {
                 openHttpStream(context, streamId, headers, endOfStream);
                 return;
             }
@@ -100,13 +101,20 @@ final class StreamRouter extends Http2FrameListenerDecorator {
         return type != null && (GRPC.contentEquals(type) || GRPC.regionMatches(true, 0, type, 0, GRPC.length()));
     }
 
+    /** The HTTP endpoints reject such a call. */
+    private boolean hasForbiddenOrigin(Http2Headers headers) {
+        CharSequence origin = headers.get(HttpHeaderNames.ORIGIN);
+        return origin != null && !http.permitsGrpcFrom(origin.toString());
+    }
+
     private void openHttpStream(
             ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream) {
-        if (httpStreams.size() >= MAX_HTTP_STREAMS) {
+        if (!admission.tryOpenRequest()) {
             var unused = http2.resetStream(context, streamId, Http2Error.REFUSED_STREAM.code(), context.newPromise());
             return;
         }
-        HttpStreamChannel channel = new HttpStreamChannel(context, http2, http2.connection().stream(streamId));
+        HttpStreamChannel channel =
+                new HttpStreamChannel(context, http2, http2.connection().stream(streamId), admission);
         httpStreams.put(streamId, channel);
         var unused = context.channel().eventLoop().register(channel); // synchronous on the event loop
         http.http2Stream(channel);

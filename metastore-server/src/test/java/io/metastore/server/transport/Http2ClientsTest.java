@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.admission.HttpAdmission;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.grpc.EmbeddedMember;
@@ -15,6 +16,7 @@ import io.metastore.server.http.RawHttp;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Flags;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -54,6 +56,8 @@ class Http2ClientsTest {
                         plain + "," + tls,
                         Flag.ADVERTISE_CLIENT_URLS,
                         plain.toString(),
+                        Flag.CORS,
+                        "https://listed.example",
                         Flag.AUTO_TLS,
                         "true",
                         Flag.GRPC_KEEPALIVE_INTERVAL,
@@ -170,12 +174,26 @@ class Http2ClientsTest {
     void excessHttpRequestsAreRefusedAndGrpcContinues() throws Exception {
         start("0s");
         try (RawHttp2 client = new RawHttp2(plain)) {
-            for (int i = 0; i < StreamRouter.MAX_HTTP_STREAMS; i++) {
+            for (int i = 0; i < HttpAdmission.MAX_REQUESTS; i++) {
                 client.startPost("/v3/absent", "text/plain");
             }
             assertThat(client.await(RST_STREAM, client.get("/health")))
                     .isEqualTo("\0\0\0" + (char) Http2Error.REFUSED_STREAM.code());
             watch(client);
+        }
+    }
+
+    @Test
+    void onlyListedOriginsMayCallGrpc() throws Exception {
+        start("0s");
+        try (RawHttp2 client = new RawHttp2(plain)) {
+            String path = "/etcdserverpb.Cluster/MemberList";
+            assertThat(client.await(DATA, client.startGrpcFromPage(path, "https://other.example")))
+                    .startsWith("403");
+
+            int listed = client.startGrpcFromPage(path, "https://listed.example");
+            client.send(DATA, Http2Flags.END_STREAM, listed, "\0\0\0\0\0");
+            assertThat(client.await(DATA, listed)).contains(plain.toString());
         }
     }
 

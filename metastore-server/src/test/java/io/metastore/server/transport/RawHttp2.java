@@ -74,6 +74,15 @@ final class RawHttp2 implements AutoCloseable {
                         + field("te", "trailers"));
     }
 
+    int startGrpcFromPage(String path, String origin) throws IOException {
+        return open(
+                0,
+                field(":method", "POST")
+                        + field(":path", path)
+                        + field("content-type", "application/grpc")
+                        + field("origin", origin));
+    }
+
     private int open(int flags, String fields) throws IOException {
         lastStream += 2;
         send(Http2FrameTypes.HEADERS, flags | Http2Flags.END_HEADERS, lastStream, field(":scheme", "https") + fields);

@@ -22,7 +22,7 @@ class PeerStatusTest {
         appliedIndex = 7;
         queued.forEach(Runnable::run);
 
-        assertThat(responses).containsExactly("0000000000000007" + "4000000000000000");
+        assertThat(responses).containsExactly("0000000000000007" + "4000000000000000" + "0000000000000003");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -8,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.Compare;
+import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
@@ -22,12 +24,15 @@ import io.metastore.api.rpc.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * On a disk without a byte left a member refuses what grows and does what frees space, as long as its log has room in the files
@@ -80,6 +85,38 @@ class DiskFullIT {
             member.start();
             // The last one was not acknowledged, and may have been done all the same.
             assertThat(count(channel)).isBetween(WRITES - deleted - 1L, (long) WRITES - deleted);
+            channel.shutdownNow();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rocksdb", "memory"})
+    void maintenanceThatLacksSpaceFailsAlone(String engine, @TempDir Path directory) throws IOException {
+        try (LoopDisk disk = LoopDisk.create(directory);
+                ProcessMember member = new ProcessMember(
+                                Binaries.metastore().withFlags("--storage-engine=" + engine),
+                                disk.root().resolve("data"),
+                                directory.resolve("member.log"))
+                        .start()) {
+            ManagedChannel channel = member.channel();
+            byte[] incompressible = new byte[LONG_BYTES];
+            new Random(1).nextBytes(incompressible);
+            PutRequest.Builder large = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k1"));
+put(channel, "k0");
+kv(channel).put(large.setValue(ByteString.copyFrom(incompressible)).build());
+// These grow the state but not the log, so truncating the log frees nothing.
+for (int i = 0; i < 24; i++) {
+kv(channel).put(large.clearValue().setIgnoreValue(true).build());
+}
+assertThat(disk.fill(1)).isLessThan(16 << 20);
+
+            assertThatThrownBy(
+                            () -> maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance())), "%s bytes free", disk.root().toFile().getUsableSpace()).hasMessageContaining("bytes of free disk space");
+            assertThat(delete(channel, "k0")).isTrue();
+
+            disk.makeRoom();
+            maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance()));
+            assertThat(count(channel)).isOne();
             channel.shutdownNow();
         }
     }

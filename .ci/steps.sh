@@ -65,6 +65,40 @@ start_member() {
   eventually curl -fsS -m 10 "http://127.0.0.1:$((port + 2))/readyz"
 }
 
+# Usage: conda_install PREFIX/bin/PROGRAM PACKAGE... Skips the suite without micromamba.
+conda_install() {
+  [ ! -x "$1" ] || return 0
+  if ! command -v micromamba >/dev/null; then
+    echo "$suite: skipped; install micromamba or provide ${1##*/}"
+    record '<skipped/>'
+    exit
+  fi
+  micromamba create -y -q -p "${1%/bin/*}" -c conda-forge "${@:2}"
+}
+
+# Usage: certificate NAME SUBJECT [OPTION...]
+certificate() {
+  openssl req -x509 -newkey rsa:2048 -nodes -days 2 -keyout "$1.key" -out "$1.crt" -subj "${@:2}" 2>openssl.log
+}
+
+create_certificates() {
+  local leaf=(-CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE)
+  certificate ca /CN=ca
+  certificate server /CN=server "${leaf[@]}" -addext subjectAltName=IP:127.0.0.1
+  certificate admin /O=system:masters/CN=admin "${leaf[@]}"
+}
+
+# Usage: start_apiserver BIN PORT STORE_URLS [OPTION...]
+start_apiserver() {
+  # Without a watch cache for config maps, the store itself serves their lists and watches.
+  "$1/kube-apiserver" --watch-cache-sizes='configmaps#0' --etcd-compaction-interval=0 "${@:4}" \
+    --etcd-servers="$3" --etcd-cafile=ca.crt --etcd-certfile=admin.crt --etcd-keyfile=admin.key \
+    --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port="$2" --endpoint-reconciler-type=none \
+    --client-ca-file=ca.crt --tls-cert-file=server.crt --tls-private-key-file=server.key \
+    --service-account-issuer=https://127.0.0.1 --service-account-key-file=server.key \
+    --service-account-signing-key-file=server.key --service-cluster-ip-range=10.96.0.0/24 >apiserver.log 2>&1 &
+}
+
 kill_member() {
   { kill -KILL "$member" && { wait "$member" || true; }; } 2>/dev/null
 }

@@ -15,6 +15,7 @@
   <properties>
     <module.name>metastore.server</module.name>
     <dist.directory>${project.build.directory}/metastore</dist.directory>
+    <awssdk.version>2.59.7</awssdk.version>
   </properties>
 
   <dependencies>
@@ -217,6 +218,46 @@
       <groupId>org.snakeyaml</groupId>
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
+    <!-- For s3:// backups. STS provides web identity and assumed roles to the credential chain. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <version>${awssdk.version}</version>
+      <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>netty-nio-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <version>${awssdk.version}</version>
+      <scope>runtime</scope>
+      <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>apache5-client</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>netty-nio-client</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <version>${awssdk.version}</version>
+      <optional>true</optional>
+    </dependency>
     <!-- The distribution's log backend; a program that embeds the server brings its own. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -317,8 +358,21 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <excludeGroupIds>org.junit.jupiter,org.junit.platform,org.opentest4j,org.apiguardian</excludeGroupIds>
+              <excludeGroupIds>org.junit.jupiter,org.junit.platform,org.opentest4j,org.apiguardian,software.amazon,org.reactivestreams</excludeGroupIds>
               <outputDirectory>${dist.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+          <!-- Off the class path; see S3Loader. -->
+          <execution>
+            <id>s3-libraries</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <includeGroupIds>software.amazon,org.reactivestreams</includeGroupIds>
+              <outputDirectory>${dist.directory}/lib/s3</outputDirectory>
             </configuration>
           </execution>
           <!-- Native code is unpacked once, here: unpacked at each start it would be left behind by each kill. -->

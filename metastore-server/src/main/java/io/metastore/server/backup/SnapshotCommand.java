@@ -1,5 +1,6 @@
 package io.metastore.server.backup;
 
+import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.StartException;
@@ -105,8 +106,22 @@ public final class SnapshotCommand {
 
     private static void restore(ParseResult asked, PrintStream err)
             throws BadArguments, IOException, ConfigException, StartException {
-        Path file = fileOf(asked, "open");
-        RestoreOptions.restore(asked, Progress.onTerminal(err), staging -> file);
+        Progress progress = Progress.onTerminal(err);
+        List<String> sources = asked.matchedPositionalValue(0, List.of());
+        if (sources.size() != 1 || !sources.get(0).contains("://")) {
+            Path file = fileOf(asked, "open");
+            RestoreOptions.restore(asked, progress, staging -> file);
+            return;
+        }
+        try (StorageOptions storage = new StorageOptions(asked)) {
+            Location object = storage.open(sources.get(0));
+            if (object.name().isEmpty() || !object.exists() || object.size() == 0) {
+                throw new IOException(
+                        "no snapshot at " + object + "; for a continuous backup, use 'metastore backup restore'");
+            }
+            RestoreOptions.restore(asked, progress, staging -> LocalCopy.of(object, staging, progress)
+                    .path());
+        }
     }
 
     private static Path fileOf(ParseResult asked, String operation) throws BadArguments, IOException {
@@ -130,7 +145,8 @@ public final class SnapshotCommand {
         CommandSpec status = command(
                         "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
                 .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));
-        CommandSpec restore = command("restore", "Restores a snapshot into a new member's data directory.")
+        CommandSpec restore = command(
+                        "restore", "Restores a snapshot file or s3:// object into a new member's data directory.")
                 .addOption(flag(
                         "--skip-hash-check",
                         "Ignore the checksum at the end of the file; needed for a file copied from a data directory."))
@@ -144,7 +160,7 @@ public final class SnapshotCommand {
                 .addOption(Subcommands.helpOption())
                 .addSubcommand("save", save)
                 .addSubcommand("status", status)
-                .addSubcommand("restore", RestoreOptions.addTo(restore));
+                .addSubcommand("restore", StorageOptions.addTo(RestoreOptions.addTo(restore)));
     }
 
     private static CommandSpec command(String name, String description) {

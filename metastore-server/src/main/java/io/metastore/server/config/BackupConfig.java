@@ -8,12 +8,18 @@ import java.util.Optional;
 /**
  * Continuous backup settings.
  *
+ * @param directory unused if {@code s3} is present
  * @param interval the longest time between increments
  * @param snapshotInterval the time between full snapshots
  * @param retention how far back a restore can go
  */
-public record BackupConfig(Path directory, Duration interval, Duration snapshotInterval, Duration retention) {
+public record BackupConfig(
+        Path directory, Duration interval, Duration snapshotInterval, Duration retention, Optional<S3Config> s3) {
     private static final Duration MIN_DURATION = Duration.ofMillis(100);
+
+    public BackupConfig(Path directory, Duration interval, Duration snapshotInterval, Duration retention) {
+        this(directory, interval, snapshotInterval, retention, Optional.empty());
+    }
 
     /** Returns empty if continuous backup is disabled. */
     static Optional<BackupConfig> from(TypedOptions typed) {
@@ -21,11 +27,14 @@ public record BackupConfig(Path directory, Duration interval, Duration snapshotI
         Duration snapshotInterval = duration(typed, Flag.BACKUP_SNAPSHOT_INTERVAL);
         Duration retention = duration(typed, Flag.BACKUP_RETENTION);
         String directory = typed.options().get(Flag.BACKUP_DIR);
+        Optional<S3Config> s3 = S3Config.parse(directory, typed.options()::get, typed.problems());
+        if (s3.isPresent()) {
+            return Optional.of(new BackupConfig(Path.of(""), interval, snapshotInterval, retention, s3));
+        }
+        // An unused setting is still logged.
+        S3Config.checkEndpoint(typed.options().get(Flag.BACKUP_S3_ENDPOINT), typed.problems());
         if (directory.isEmpty()) {
             return Optional.empty();
-        }
-        if (directory.contains("://")) {
-            typed.problems().add("--backup-dir: expected a directory, found the URL " + directory);
         }
         try {
             return Optional.of(new BackupConfig(Path.of(directory), interval, snapshotInterval, retention));

@@ -495,11 +495,33 @@ public enum Flag {
             METASTORE, UINT, "audit-log-max-megabytes", "100", "Size in MiB at which the audit log is rotated."),
     AUDIT_LOG_MAX_FILES(
             METASTORE, UINT, "audit-log-max-files", "10", "Number of rotated audit logs to keep; 0 keeps all."),
-    BACKUP_DIR(METASTORE, TEXT, "backup-dir", "", "Directory for this member's continuous backup; empty disables it."),
+    BACKUP_DIR(
+            METASTORE,
+            TEXT,
+            "backup-dir",
+            "",
+            "Directory or s3://bucket/prefix for this member's continuous backup; empty disables it."),
     BACKUP_INTERVAL(METASTORE, DURATION, "backup-interval", "5s", "Maximum time between backup increments."),
     BACKUP_SNAPSHOT_INTERVAL(
             METASTORE, DURATION, "backup-snapshot-interval", "6h", "Time between full snapshots in the backup."),
     BACKUP_RETENTION(METASTORE, DURATION, "backup-retention", "24h", "How far back the backup can be restored."),
+    BACKUP_S3_ENDPOINT(METASTORE, TEXT, "backup-s3-endpoint", "", "URL of an S3-compatible store; default is AWS."),
+    BACKUP_S3_REGION(
+            METASTORE, TEXT, "backup-s3-region", "", "Region of the bucket; default is the AWS SDK's, or us-east-1."),
+    BACKUP_S3_ADDRESSING(
+            METASTORE,
+            TEXT,
+            "backup-s3-addressing",
+            "auto",
+            "'path', 'virtual', or 'auto' for path style with a custom endpoint."),
+    BACKUP_S3_CA_FILE(METASTORE, TEXT, "backup-s3-ca-file", "", "CA bundle that verifies the S3 endpoint."),
+    BACKUP_S3_SSE(
+            METASTORE,
+            TEXT,
+            "backup-s3-sse",
+            "",
+            "Server-side encryption: AES256, aws:kms or aws:kms:dsse; default is the bucket's."),
+    BACKUP_S3_SSE_KMS_KEY_ID(METASTORE, TEXT, "backup-s3-sse-kms-key-id", "", "KMS key for server-side encryption."),
     MAX_CONNECTIONS_PER_ADDRESS(
             METASTORE,
             UINT,

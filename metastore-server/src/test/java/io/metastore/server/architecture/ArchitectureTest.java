@@ -103,6 +103,15 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .haveSimpleName("RocksEngine");
 
+    /** The SDK is optional, and a separate class loader defines it together with the S3 package. */
+    @ArchTest
+    static final ArchRule theS3PackageIsLoadedOnlyByName = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.metastore.server.backup.s3")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("software.amazon..", "io.metastore.server.backup.s3");
+
     @ArchTest
     static final ArchRule raftKnowsNoKeys = noClasses()
             .that()

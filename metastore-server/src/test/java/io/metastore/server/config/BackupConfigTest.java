@@ -29,14 +29,34 @@ class BackupConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "--backup-dir,s3://bucket",
-        "--backup-retention,0",
-        "--backup-interval,1ms",
-        "--backup-snapshot-interval,-1h"
-    })
+    @CsvSource({"--backup-retention,0", "--backup-interval,1ms", "--backup-snapshot-interval,-1h"})
     void rejectsInvalidValues(String flag, String value) {
         assertThatThrownBy(() -> parse(Map.of(), flag + "=" + value)).hasMessageContainingAll(flag.substring(2), value);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"s3://b,''", "s3://b/,''", "s3://b/a b/c/,a b/c"})
+    void readsS3Urls(String url, String key) throws Exception {
+        assertThat(parse(Map.of("ETCD_BACKUP_S3_SSE_KMS_KEY_ID", "k"), "--backup-dir=" + url)
+                        .orElseThrow()
+                        .s3())
+                .contains(new S3Config("b", key, "", "", "auto", "", "aws:kms", "k"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--backup-dir=gs://b,s3://bucket/prefix",
+        "--backup-dir=s3://id:hunter2@b,without credentials",
+        "--backup-dir=s3://b/p?key=hunter2,query",
+        "--backup-s3-endpoint=https://id:hunter2@127.0.0.1,without credentials",
+        "--backup-s3-endpoint=127.0.0.1:9000,https://host",
+        "--backup-s3-sse=yes,AES256",
+        "--backup-s3-addressing=dns,virtual"
+    })
+    void rejectsInvalidS3SettingsWithoutRepeatingSecrets(String flag, String message) {
+        assertThatThrownBy(() -> parse(Map.of(), "--backup-dir=s3://b", flag))
+                .hasMessageContaining(message)
+                .hasMessageNotContaining("hunter2");
     }
 
     private static Optional<BackupConfig> parse(Map<String, String> environment, String... line) throws Exception {

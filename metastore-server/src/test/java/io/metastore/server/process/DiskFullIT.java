@@ -102,16 +102,19 @@ class DiskFullIT {
             byte[] incompressible = new byte[LONG_BYTES];
             new Random(1).nextBytes(incompressible);
             PutRequest.Builder large = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k1"));
-put(channel, "k0");
-kv(channel).put(large.setValue(ByteString.copyFrom(incompressible)).build());
-// These grow the state but not the log, so truncating the log frees nothing.
-for (int i = 0; i < 24; i++) {
-kv(channel).put(large.clearValue().setIgnoreValue(true).build());
-}
-assertThat(disk.fill(1)).isLessThan(16 << 20);
+            put(channel, "k0");
+            kv(channel).put(large.setValue(ByteString.copyFrom(incompressible)).build());
+            // These grow the state but not the log, so truncating the log frees nothing.
+            for (int i = 0; i < 24; i++) {
+                kv(channel).put(large.clearValue().setIgnoreValue(true).build());
+            }
+            assertThat(disk.fill(1)).isLessThan(16 << 20);
 
             assertThatThrownBy(
-                            () -> maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance())), "%s bytes free", disk.root().toFile().getUsableSpace()).hasMessageContaining("bytes of free disk space");
+                            () -> maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance())),
+                            "%s bytes free",
+                            disk.root().toFile().getUsableSpace())
+                    .hasMessageContaining("bytes of free disk space");
             assertThat(delete(channel, "k0")).isTrue();
 
             disk.makeRoom();

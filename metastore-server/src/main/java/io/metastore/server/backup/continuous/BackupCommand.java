@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.server.backup.ClusterClient;
 import io.metastore.server.backup.Progress;
 import io.metastore.server.backup.RestoreOptions;
+import io.metastore.server.backup.StorageOptions;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.undo.Undo;
 import io.metastore.server.backup.undo.UndoPlan;
@@ -21,6 +22,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -40,16 +42,13 @@ public final class BackupCommand {
     private static final String DELETION_ROW = "%-14s %-25s %-10s %s%n";
 
     private final ParseResult options;
-    private final List<Location> directories;
+    private final List<Location> directories = new ArrayList<>();
     private final PrintStream out;
     private final PrintStream err;
     private final Progress progress;
 
     private BackupCommand(ParseResult options, PrintStream out, PrintStream err) {
         this.options = options;
-        this.directories = options.matchedPositionalValue(0, List.<Path>of()).stream()
-                .map(path -> Location.of(path.toAbsolutePath().normalize()))
-                .toList();
         this.out = out;
         this.err = err;
         this.progress = Progress.onTerminal(err);
@@ -60,15 +59,7 @@ public final class BackupCommand {
         try {
             ParseResult options = Subcommands.parse(spec(), arguments, out).orElse(null);
             if (options != null) {
-                BackupCommand command = new BackupCommand(options, out, err);
-                switch (options.commandSpec().name()) {
-                    case "list" -> command.list(false);
-                    case "verify" -> command.list(true);
-                    case "deletes" -> command.deletes();
-                    case "undo" -> command.undo();
-                    case "export" -> command.export();
-                    default -> command.restore();
-                }
+                new BackupCommand(options, out, err).execute();
             }
             return 0;
         } catch (CommandLine.ParameterException wrong) {
@@ -84,6 +75,22 @@ public final class BackupCommand {
                 | UnreadableEntryException failure) {
             err.println("Error: " + failure.getMessage());
             return EXIT_ERROR;
+        }
+    }
+
+    private void execute() throws IOException, ConfigException, StartException {
+        try (StorageOptions storage = new StorageOptions(options)) {
+            for (String argument : options.matchedPositionalValue(0, List.<String>of())) {
+                directories.add(storage.open(argument));
+            }
+            switch (options.commandSpec().name()) {
+                case "list" -> list(false);
+                case "verify" -> list(true);
+                case "deletes" -> deletes();
+                case "undo" -> undo();
+                case "export" -> export();
+                default -> restore();
+            }
         }
     }
 
@@ -255,15 +262,16 @@ public final class BackupCommand {
     private static CommandSpec command(String description) {
         CommandSpec spec = CommandSpec.create();
         spec.usageMessage().description(description);
-        return spec.addOption(Subcommands.helpOption())
+        return StorageOptions.addTo(spec)
+                .addOption(Subcommands.helpOption())
                 .addPositional(PositionalParamSpec.builder()
                         .index("0..*")
                         .arity("1..*")
                         .required(true)
                         .paramLabel("<dir>")
                         .type(List.class)
-                        .auxiliaryTypes(Path.class)
-                        .description("Backup directories, or the directories of members or chains in them.")
+                        .auxiliaryTypes(String.class)
+                        .description("Backup directories or s3:// URLs, or those of members or chains in them.")
                         .build());
     }
 

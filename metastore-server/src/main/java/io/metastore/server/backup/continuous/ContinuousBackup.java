@@ -1,7 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.SpaceGuard;
@@ -25,6 +25,9 @@ public final class ContinuousBackup implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ContinuousBackup.class);
     private static final Duration MAX_TICK = Duration.ofSeconds(1);
     private static final Duration STALL = Duration.ofSeconds(30);
+    /** Below {@link #STALL}, after which a snapshot is canceled. */
+    private static final Duration S3_RETRY_TIME = Duration.ofSeconds(25);
+
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
     private final BackupConfig config;
@@ -44,8 +47,11 @@ public final class ContinuousBackup implements AutoCloseable {
         BackupConfig backup = config.backup().orElseThrow();
         SpaceGuard disks = SpaceGuard.of(
                 config.dataDir(), config.walDir().filter(Files::exists).orElse(config.dataDir()));
-        MemberDirectory directory = new MemberDirectory(
-                Location.of(backup.directory()), config.name(), config.dataDir().resolve("member"), disks);
+        BackupStorage storage = backup.s3().isPresent()
+                ? BackupStorage.s3(backup.s3().get(), S3_RETRY_TIME)
+                : BackupStorage.directory(backup.directory());
+        MemberDirectory directory =
+                new MemberDirectory(storage, config.name(), config.dataDir().resolve("member"), disks);
         long bufferBytes = MemoryBudget.of(config).proposalBytes();
         return new ContinuousBackup(backup, directory, state, clusterId, bufferBytes, threads, InstantSource.system());
     }
@@ -118,5 +124,6 @@ public final class ContinuousBackup implements AutoCloseable {
             LOG.warn("stopping before the backup is complete dir={}", directory.path());
         }
         snapshots.releaseIfStalled(Duration.ZERO);
+        directory.close();
     }
 }

@@ -1,6 +1,7 @@
 package io.metastore.server.backup.continuous;
 
 import io.metastore.server.backup.Origin;
+import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.backup.store.Marker;
 import io.metastore.server.data.SpaceGuard;
@@ -37,15 +38,18 @@ final class MemberDirectory {
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final Pattern CHAIN_NAME = Pattern.compile("\\d{8}T\\d{6}\\.\\d{3}Z");
 
+    private final BackupStorage storage;
     private final Location root;
     private final Location path;
     private final SpaceGuard memberDisks;
     private final PositionFile positionFile;
     private final Location originFile;
 
-    /** Does not access {@code root}. */
-    MemberDirectory(Location root, String memberName, Path memberData, SpaceGuard memberDisks) throws IOException {
-        this.root = root;
+    /** Does not access the storage. */
+    MemberDirectory(BackupStorage storage, String memberName, Path memberData, SpaceGuard memberDisks)
+            throws IOException {
+        this.storage = storage;
+        this.root = storage.root();
         this.path = root.resolve(memberName.replaceAll("[^\\w.-]", "_") + "-" + id(memberData));
         this.memberDisks = memberDisks;
         this.positionFile = new PositionFile(memberData);
@@ -140,6 +144,10 @@ final class MemberDirectory {
                 && !memberDisks.canSpare(path.localPath().get(), bytes)) {
             throw new IOException("the disk is nearly full, and its free space is reserved for the member's data");
         }
+    }
+
+    void close() {
+        storage.close();
     }
 
     private static void create(Path directory) throws IOException {

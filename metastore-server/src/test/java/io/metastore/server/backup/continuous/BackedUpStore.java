@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.backup.Origin;
+import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.BackupConfig;
 import io.metastore.server.data.SpaceGuard;
@@ -69,7 +70,7 @@ final class BackedUpStore implements AutoCloseable {
         state = StateMachine.open(engine, MvccConfig.DEFAULT);
         this.data = data;
         sequence = history << 32;
-        directory = new MemberDirectory(Location.of(root), "m/1", data, SpaceGuard.of());
+        directory = new MemberDirectory(BackupStorage.directory(root), "m/1", data, SpaceGuard.of());
         config = new BackupConfig(root, Duration.ofMillis(10), Duration.ofDays(1), Duration.ofDays(1));
     }
 

@@ -12,6 +12,7 @@ import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.server.backup.Progress;
+import io.metastore.server.backup.store.BackupStorage;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.metrics.Metrics;
@@ -585,7 +586,8 @@ class ContinuousBackupTest {
 
     @Test
     void leavesFreeSpaceOnTheMembersDisk() throws IOException {
-        MemberDirectory directory = new MemberDirectory(Location.of(root), "m", scratch, SpaceGuard.of(scratch));
+        MemberDirectory directory =
+                new MemberDirectory(BackupStorage.directory(root), "m", scratch, SpaceGuard.of(scratch));
         directory.createChain(Instant.EPOCH);
         assertThatThrownBy(() -> directory.requireSpace(scratch.toFile().getUsableSpace()))
                 .hasMessageContaining("reserved");

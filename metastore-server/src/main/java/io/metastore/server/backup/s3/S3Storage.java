@@ -1,0 +1,151 @@
+package io.metastore.server.backup.s3;
+
+import com.google.common.base.Strings;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.server.backup.store.BackupStorage;
+import io.metastore.server.backup.store.Location;
+import io.metastore.server.backup.store.StoreUnavailableException;
+import io.metastore.server.config.S3Config;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.services.s3.S3Client;
+
+/** Sends the requests to one bucket, retries them during an outage, and translates the SDK's exceptions. Thread-safe. */
+public final class S3Storage implements BackupStorage {
+    private static final Logger LOG = LoggerFactory.getLogger(S3Storage.class);
+    private static final long MIN_PAUSE_MILLIS = 250;
+    private static final long MAX_PAUSE_MILLIS = 4000;
+
+    private final S3Config config;
+    private final Duration retryTime;
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private final Map<String, S3Location> abandoned = new ConcurrentHashMap<>();
+    private volatile @Nullable S3Client client;
+    private volatile boolean hasResponded;
+
+    public S3Storage(S3Config config, Duration retryTime) {
+        this.config = config;
+        this.retryTime = retryTime;
+    }
+
+    @Override
+    public Location root() {
+        return new S3Location(this, config.key());
+    }
+
+    S3Config config() {
+        return config;
+    }
+
+    /** The SDK's own retries last about a second. These outlast a restart of the store. */
+    <T> T call(Location target, Function<S3Client, T> request) throws IOException {
+        long start = System.nanoTime();
+        for (long pause = MIN_PAUSE_MILLIS; ; pause = Math.min(MAX_PAUSE_MILLIS, 2 * pause)) {
+            try {
+                return callOnce(target, request);
+            } catch (StoreUnavailableException failure) {
+                if (!hasResponded || !isTransient(failure) || System.nanoTime() - start >= retryTime.toNanos()) {
+                    throw failure;
+                }
+                if (pause == MIN_PAUSE_MILLIS) {
+                    LOG.warn("S3 request failed, retrying error={}", failure.getMessage());
+                }
+                if (Uninterruptibles.awaitUninterruptibly(closed, pause, TimeUnit.MILLISECONDS)) {
+                    throw failure;
+                }
+            }
+        }
+    }
+
+    <T> T callOnce(Location target, Function<S3Client, T> request) throws IOException {
+        // The SDK finds its STS and HTTP modules through the context class loader.
+        Thread thread = Thread.currentThread();
+        ClassLoader previous = thread.getContextClassLoader();
+        thread.setContextClassLoader(S3Storage.class.getClassLoader());
+        try {
+            T response = request.apply(client());
+            hasResponded = true;
+            return response;
+        } catch (RuntimeException failure) {
+            String code = errorCode(failure);
+            if (code.equals("NoSuchKey")) {
+                throw new NoSuchFileException(target.toString());
+            }
+            throw new StoreUnavailableException(
+                    target + ": " + (code.isEmpty() ? "" : code + ": ") + failure.getMessage(), failure);
+        } finally {
+            thread.setContextClassLoader(previous);
+        }
+    }
+
+    /** Aborts a multipart upload, because its parts are billed until then. */
+    void abandon(S3Location object, String uploadId) {
+        abandoned.put(uploadId, object);
+        abortAbandoned();
+    }
+
+    /** The outage that ended an upload usually prevents its abort too, so the next upload calls this again. */
+    void abortAbandoned() {
+        for (Map.Entry<String, S3Location> upload : Map.copyOf(abandoned).entrySet()) {
+            try {
+                upload.getValue().abort(upload.getKey());
+            } catch (IOException failure) {
+                LOG.warn("cannot abort an incomplete upload error={}", failure.getMessage());
+                if (failure instanceof StoreUnavailableException outage && isTransient(outage)) {
+                    return;
+                }
+            }
+            abandoned.remove(upload.getKey());
+        }
+    }
+
+    /** Created by the first request, because finding the region can block. */
+    private synchronized S3Client client() throws IOException {
+        if (client == null) {
+            client = S3Clients.create(config);
+        }
+        S3Client open = client;
+        if (closed.getCount() == 0) {
+            open.close();
+            throw new IllegalStateException("the client is closed");
+        }
+        return open;
+    }
+
+    static String errorCode(@Nullable Throwable failure) {
+        return failure instanceof AwsServiceException refusal && refusal.awsErrorDetails() != null
+                ? Strings.nullToEmpty(refusal.awsErrorDetails().errorCode())
+                : "";
+    }
+
+    private static boolean isTransient(StoreUnavailableException failure) {
+        if (failure.getCause() instanceof AwsServiceException refusal) {
+            return Set.of(500, 502, 503, 504).contains(refusal.statusCode())
+                    || refusal.isThrottlingException()
+                    || Set.of("ExpiredToken", "RequestTimeout").contains(errorCode(refusal));
+        }
+        return failure.getCause() instanceof SdkClientException || failure.getCause() instanceof UncheckedIOException;
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+        S3Client open = client;
+        if (open != null) {
+            open.close();
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.metastore.server.backup.s3;
+
+import com.google.common.base.Strings;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.metastore.server.backup.store.StoreUnavailableException;
+import io.metastore.server.backup.store.Upload;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+
+/** Writes an object with one request, or as a multipart upload if it is large. It holds one part in memory. */
+final class S3Upload implements Upload {
+    /** S3's minimum for every part but the last. */
+    private static final int MIN_PART_BYTES = 5 << 20;
+    /** S3 allows 10,000, and the expected size is approximate. */
+    private static final int PLANNED_PARTS = 9_900;
+
+    private final S3Storage storage;
+    private final S3Location object;
+    private final int partBytes;
+    private final @Nullable String encryption;
+    private final @Nullable String kmsKeyId;
+    private final List<CompletedPart> parts = new ArrayList<>();
+    private ByteString pending = ByteString.EMPTY;
+    private long totalBytes;
+    private @Nullable String uploadId;
+
+    S3Upload(S3Storage storage, S3Location object, long expectedBytes) {
+        this.storage = storage;
+        this.object = object;
+        partBytes = partBytes(expectedBytes);
+        encryption = Strings.emptyToNull(storage.config().encryption());
+        kmsKeyId = Strings.emptyToNull(storage.config().kmsKeyId());
+    }
+
+    static int partBytes(long expectedBytes) {
+        return Math.toIntExact(Math.max(MIN_PART_BYTES, expectedBytes / PLANNED_PARTS));
+    }
+
+    @Override
+    public void write(ByteBuffer bytes) throws IOException {
+        totalBytes += bytes.remaining();
+        while (bytes.hasRemaining()) {
+            // Some stores require parts of equal size.
+            if (pending.size() == partBytes) {
+                uploadPart();
+            }
+            pending =
+                    pending.concat(ByteString.copyFrom(bytes, Math.min(bytes.remaining(), partBytes - pending.size())));
+        }
+    }
+
+    private void uploadPart() throws IOException {
+        if (uploadId == null) {
+            storage.abortAbandoned();
+            uploadId = storage.call(
+                            object,
+                            s3 -> s3.createMultipartUpload(create -> create.bucket(object.bucket())
+                                    .key(object.key())
+                                    .serverSideEncryption(encryption)
+                                    .ssekmsKeyId(kmsKeyId)))
+                    .uploadId();
+        }
+        int number = parts.size() + 1;
+        String etag = storage.call(
+                        object,
+                        s3 -> s3.uploadPart(
+                                part -> part.bucket(object.bucket())
+                                        .key(object.key())
+                                        .uploadId(uploadId)
+                                        .partNumber(number)
+                                        .contentMD5(md5()),
+                                body()))
+                .eTag();
+        parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
+        pending = ByteString.EMPTY;
+    }
+
+    @Override
+    public void commit() throws IOException {
+        if (uploadId == null) {
+            storage.call(
+                    object,
+                    s3 -> s3.putObject(
+                            put -> put.bucket(object.bucket())
+                                    .key(object.key())
+                                    .serverSideEncryption(encryption)
+                                    .ssekmsKeyId(kmsKeyId)
+                                    .contentMD5(md5()),
+                            body()));
+            return;
+        }
+        uploadPart();
+        try {
+            storage.call(
+                    object,
+                    s3 -> s3.completeMultipartUpload(complete -> complete.bucket(object.bucket())
+                            .key(object.key())
+                            .uploadId(uploadId)
+                            .multipartUpload(upload -> upload.parts(parts))));
+        } catch (StoreUnavailableException failure) {
+            // An attempt whose response was lost may have completed the upload.
+            if (!S3Storage.errorCode(failure.getCause()).equals("NoSuchUpload")
+                    || !object.exists()
+                    || object.size() != totalBytes) {
+                throw failure;
+            }
+        }
+        uploadId = null;
+    }
+
+    private RequestBody body() {
+        return RequestBody.fromContentProvider(pending::newInput, pending.size(), "application/octet-stream");
+    }
+
+    @SuppressWarnings("deprecation") // the protocol prescribes MD5
+    private String md5() {
+        Hasher md5 = Hashing.md5().newHasher();
+        pending.asReadOnlyByteBufferList().forEach(md5::putBytes);
+        return Base64.getEncoder().encodeToString(md5.hash().asBytes());
+    }
+
+    @Override
+    public void close() {
+        if (uploadId != null) {
+            storage.abandon(object, uploadId);
+            uploadId = null;
+        }
+    }
+}

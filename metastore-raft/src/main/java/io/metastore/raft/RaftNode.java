@@ -471,11 +471,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     public long appliedIndex() {
-        return whileActive(node::getLastAppliedLogIndex);
+        return whileActive(() -> node.getLastAppliedLogIndex());
     }
 
     public long lastLogIndex() {
-        return whileActive(node::getLastLogIndex);
+        return whileActive(() -> node.getLastLogIndex());
     }
 
     /**

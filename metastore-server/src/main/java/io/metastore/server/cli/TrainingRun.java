@@ -36,6 +36,9 @@ final class TrainingRun {
     private static final int ROUNDS_PER_MEMBER = 500;
     private static final int ROUNDS_AFTER_RESTART = 20;
 
+    /** Tests that need only the classes shorten the run. */
+    private static final int MAX_ROUNDS = Integer.getInteger("metastore.training.rounds", Integer.MAX_VALUE);
+
     private final Path directory;
     private final Process client;
 
@@ -83,7 +86,7 @@ final class TrainingRun {
                     .map(member -> member.clientUrls().get(0).toString())
                     .collect(Collectors.joining(" "));
             client.outputWriter(StandardCharsets.US_ASCII)
-                    .append(rounds + " " + urls + "\n")
+                    .append(Math.min(rounds, MAX_ROUNDS) + " " + urls + "\n")
                     .flush();
             if (clientResponse() == 0) {
                 throw new IOException("no request succeeded");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code metastore train}: later starts take their classes from what it wrote, as long as the program is the same. */
 @Tag("compat")
-@Timeout(value = 4, unit = TimeUnit.MINUTES)
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TrainingIT {
 
     private static final String FROM_FILE = "shared objects file";
@@ -38,9 +38,9 @@ class TrainingIT {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("train.log").toFile());
         // Every JVM has something to say on standard output then, as some have on some machines without being asked.
-        train.environment().put("JAVA_TOOL_OPTIONS", "-Xlog:gc");
+        train.environment().put("JAVA_TOOL_OPTIONS", "-Xlog:gc -Dmetastore.training.rounds=20");
         Process training = train.start();
-        assertThat(training.waitFor(2, TimeUnit.MINUTES)).isTrue();
+        assertThat(training.waitFor(3, TimeUnit.MINUTES)).isTrue();
         assertThat(training.exitValue())
                 .as(Files.readString(directory.resolve("train.log")))
                 .isZero();

@@ -1,5 +1,7 @@
 package io.metastore.server.admission;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.memory.MemoryUse;
@@ -39,13 +41,14 @@ final class CallAdmission extends Http2FrameListenerDecorator {
     /** An estimate of a call's state and headers, with a small request or response. */
     static final int CALL_BYTES = 16 << 10;
 
-    /**
-     * Calls are reserved in groups, so that event loops do not contend for the account. A connection's first group is
-     * free, and so is one more for urgent calls.
-     */
-    static final int GROUP_CALLS = 32;
+    /** The first calls of a connection are charged their typical size, so that many light clients fit. */
+private static final int LIGHT_CALL_BYTES = 4 << 10;
 
-    private static final long GROUP_BYTES = (long) CALL_BYTES * GROUP_CALLS;
+/** Every connection may open this many calls, and as many urgent ones, whatever others hold. */
+private static final int FREE_CALLS = 4;
+
+/** Calls are reserved in groups that double up to this size, so that event loops do not contend for the account. */
+private static final int GROUP_CALLS = 32;
 
     /** Stream windows bound the buffered input. The connection's window only has to cover the network's latency. */
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
@@ -66,7 +69,8 @@ final class CallAdmission extends Http2FrameListenerDecorator {
 
     private final IntObjectMap<StallTimer> blockedOutput = new IntObjectHashMap<>();
     private @Nullable ChannelHandlerContext context;
-    private int allowedCalls = GROUP_CALLS;
+    private final Set<Integer> freeUrgentStreams = new HashSet<>();
+private int allowedCalls = FREE_CALLS;
     private int lastStreamId;
 
     private CallAdmission(Admission shared, Channel channel, Http2ConnectionHandler http2) {
@@ -109,9 +113,11 @@ final class CallAdmission extends Http2FrameListenerDecorator {
             lastStreamId = streamId;
             CharSequence path = headers.path();
             if (WATCH.contentEquals(path) || KEEP_ALIVE.contentEquals(path)) {
-                inputs.put(streamId, new CallInput(this, connection.stream(streamId), true));
-            }
-            if (connection.numActiveStreams() > allowedCalls && !admitMore(String.valueOf(path))) {
+                inputs.put(streamId, new CallInput(this, connection.stream(streamId), CallInput.Kind.STREAMING));
+} else if (isLockOrElection(path)) {
+inputs.put(streamId, new CallInput(this, connection.stream(streamId), CallInput.Kind.BLOCKING));
+}
+            if (connection.numActiveStreams() > allowedCalls && !admitMore(streamId, String.valueOf(path))) {
                 end(connection.stream(streamId), overloaded(streamId));
                 return;
             }
@@ -119,18 +125,25 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         listener.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }
 
-    private boolean admitMore(String path) {
-        if (connection.numActiveStreams() <= allowedCalls + GROUP_CALLS
-                && path.startsWith("/")
-                && UrgentMethods.contains(path.substring(1))) {
-            return true;
-        }
-        boolean admitted = shared.calls.tryAcquire(address, GROUP_BYTES);
-        if (admitted) {
-            allowedCalls += GROUP_CALLS;
-        }
-        return admitted;
-    }
+    /** Their packages are v3lockpb and v3electionpb. */
+private static boolean isLockOrElection(@Nullable CharSequence path) {
+return path != null && path.length() > 1 && path.charAt(1) == 'v';
+}
+
+private boolean admitMore(int streamId, String path) {
+if (freeUrgentStreams.size() < FREE_CALLS && path.startsWith("/") && UrgentMethods.contains(path.substring(1))) {
+return freeUrgentStreams.add(streamId);
+}
+boolean admitted = shared.calls.tryAcquire(address, groupBytesAbove(allowedCalls));
+if (admitted) {
+allowedCalls += Math.min(allowedCalls, GROUP_CALLS);
+}
+return admitted;
+}
+
+private static long groupBytesAbove(long calls) {
+return calls < GROUP_CALLS ? calls * LIGHT_CALL_BYTES : (long) GROUP_CALLS * CALL_BYTES;
+}
 
     @Override
     public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
@@ -140,7 +153,7 @@ final class CallAdmission extends Http2FrameListenerDecorator {
             if (endOfStream && CallInput.isSmallAndUncompressed(data)) {
                 return listener.onDataRead(ctx, streamId, data, padding, true);
             }
-            input = new CallInput(this, connection.stream(streamId), false);
+            input = new CallInput(this, connection.stream(streamId), CallInput.Kind.UNARY);
             inputs.put(streamId, input);
         }
         input.received(data, endOfStream);
@@ -162,11 +175,18 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         if (!blockedOutput.isEmpty()) {
             blockedOutput.remove(streamId);
         }
-        // With hysteresis, so that a single call does not reserve and release a group each time.
-        while (connection.numActiveStreams() <= allowedCalls - GROUP_CALLS - GROUP_CALLS / 2) {
-            allowedCalls -= GROUP_CALLS;
-            shared.calls.release(address, GROUP_BYTES);
-        }
+        if (!freeUrgentStreams.isEmpty()) {
+freeUrgentStreams.remove(streamId);
+}
+while (allowedCalls > FREE_CALLS) {
+int group = Math.min(allowedCalls / 2, GROUP_CALLS);
+// With hysteresis, so that a single call does not reserve and release a group each time.
+if (connection.numActiveStreams() > allowedCalls - group - group / 2) {
+break;
+}
+allowedCalls -= group;
+shared.calls.release(address, groupBytesAbove(allowedCalls));
+}
     }
 
     /** Fails the calls whose clients have stopped sending an admitted request. */

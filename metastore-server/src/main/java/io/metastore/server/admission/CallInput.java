@@ -28,12 +28,25 @@ final class CallInput {
     private static final int MAX_DEFLATE_RATIO = 1032;
 
     /** A sender has to advance by this much to count as making progress. */
-    private static final int PROGRESS_BYTES = 32 << 10;
+    private static final int PROGRESS_BYTES = 512 << 10;
+
+/** A compressed lock name or candidate of this size is taken to be small. */
+private static final int SHORT_NAME_BYTES = 256;
+
+/** How long a call holds a message. */
+enum Kind {
+/** Until its response, which has a timeout. */
+UNARY,
+/** Only while parsing it. */
+STREAMING,
+/** Until another call releases a lock. That call must never wait for this one's memory. */
+BLOCKING
+}
 
     private final CallAdmission connection;
     private final Admission shared;
     private final Http2Stream stream;
-    private final boolean streaming;
+    private final Kind kind;
 
     // The position in the current message.
     private long prefix;
@@ -42,6 +55,7 @@ final class CallInput {
 
     private long reservedBytes;
     private long bufferedBytes;
+private long retainedBytes;
     private @Nullable CompletableFuture<Void> turn;
     private @Nullable ByteBuf heldBack;
     private @Nullable StallTimer progress;
@@ -49,12 +63,12 @@ final class CallInput {
     private boolean ended;
     private boolean closed;
 
-    /** @param streaming whether the call takes many messages and holds each only briefly */
-    CallInput(CallAdmission connection, Http2Stream stream, boolean streaming) {
+    
+    CallInput(CallAdmission connection, Http2Stream stream, Kind kind) {
         this.connection = connection;
         this.shared = connection.shared;
         this.stream = stream;
-        this.streaming = streaming;
+        this.kind = kind;
     }
 
     static boolean isSmallAndUncompressed(ByteBuf request) {
@@ -63,7 +77,7 @@ final class CallInput {
     }
 
     boolean isStreaming() {
-        return streaming;
+        return kind == Kind.STREAMING;
     }
 
     void received(ByteBuf data, boolean endOfStream) throws Http2Exception {
@@ -99,7 +113,7 @@ final class CallInput {
                 int bytes = (int) Math.min(missingBytes, data.writerIndex() - at);
                 at += bytes;
                 missingBytes -= bytes;
-                if (missingBytes == 0 && streaming) {
+                if (missingBytes == 0 && kind != Kind.UNARY) {
                     releaseReserved();
                 }
             } else {
@@ -122,7 +136,7 @@ final class CallInput {
             return;
         }
         long bytes = compressed ? missingBytes * MAX_DEFLATE_RATIO : missingBytes;
-        if (bytes < LEAST_BYTES || (streaming && missingBytes < LEAST_BYTES)) {
+        if (bytes < LEAST_BYTES || (isStreaming() && missingBytes < LEAST_BYTES)) {
             return;
         }
         // A message over the limit is read only to be rejected with etcd's error.
@@ -131,7 +145,15 @@ final class CallInput {
             connection.abort(stream, Status.INTERNAL.withDescription("a unary call takes exactly one request message"));
             return;
         }
-        CompletableFuture<Void> next = shared.requests.acquire(connection.address, cost);
+        if (kind == Kind.BLOCKING && missingBytes > SHORT_NAME_BYTES) {
+long retained = cost / COPIES;
+if (!shared.calls.tryAcquire(connection.address, retained)) {
+connection.abort(stream, connection.overloaded(stream.id()));
+return;
+}
+retainedBytes += retained;
+}
+CompletableFuture<Void> next = shared.requests.acquire(connection.address, cost);
         if (next.isDone()) {
             reservedBytes = cost;
             openWindow();
@@ -144,7 +166,7 @@ final class CallInput {
 
     /** Lets the rest of the request arrive in one round trip. A stream would keep the larger window for good. */
     private void openWindow() throws Http2Exception {
-        if (!streaming && !ended && missingBytes > shared.streamWindowBytes()) {
+        if (kind == Kind.UNARY && !ended && missingBytes > shared.streamWindowBytes()) {
             connection.flowControl().incrementWindowSize(stream, (int) missingBytes);
         }
     }
@@ -222,6 +244,9 @@ final class CallInput {
 
     void close() {
         closed = true;
+if (retainedBytes > 0) {
+shared.calls.release(connection.address, retainedBytes);
+}
         if (turn != null) {
             turn.cancel(false);
         }

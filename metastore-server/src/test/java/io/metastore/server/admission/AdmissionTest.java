@@ -1,5 +1,8 @@
 package io.metastore.server.admission;
 
+import io.metastore.api.rpc.LockRequest;
+import io.metastore.api.rpc.LockGrpc;
+import io.metastore.api.rpc.UnlockRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -231,7 +234,23 @@ class AdmissionTest {
         assertStatusIsServed();
     }
 
-    private void assertStatusIsServed() {
+    @Test
+void waitingLocksDoNotBlockTheUnlock() throws Exception {
+start(Map.of());
+var locks = LockGrpc.newFutureStub(channel).withCompression("gzip");
+List<ListenableFuture<?>> unlocks = new ArrayList<>();
+for (int id = 1; id <= 40; id++) {
+LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+}
+for (int id = 1; id <= 40; id++) {
+unlocks.add(Futures.transformAsync(locks.lock(LockRequest.newBuilder().setName(KEY).setLease(id).build()),
+ held -> locks.unlock(UnlockRequest.newBuilder().setKey(held.getKey()).build()), Runnable::run));
+}
+
+assertThat(Futures.allAsList(unlocks).get()).hasSize(40);
+}
+
+private void assertStatusIsServed() {
         assertThat(MaintenanceGrpc.newBlockingStub(channel)
                         .status(StatusRequest.getDefaultInstance())
                         .getLeader())

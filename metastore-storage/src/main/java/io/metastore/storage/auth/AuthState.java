@@ -1,5 +1,6 @@
 package io.metastore.storage.auth;
 
+import java.util.concurrent.atomic.AtomicLong;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.Permission;
@@ -26,12 +27,19 @@ public final class AuthState {
     static final AuthState INITIAL =
             new AuthState(false, 1, Collections.emptySortedMap(), Collections.emptySortedMap());
 
-    private final boolean enabled;
+    /** Bounds the cached merged permissions, which can grow with users times permissions. */
+private static final long MAX_MERGED_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
+private static final int RANGE_BYTES = 128;
+
+private final boolean enabled;
     private final long revision;
     private final SortedMap<String, User> users;
     private final SortedMap<String, Role> roles;
     // Merged when first asked for: most users ask for nothing between two changes.
     private final Map<String, Rights> rights = new ConcurrentHashMap<>();
+private final Map<List<String>, Rights> rightsByRoles = new ConcurrentHashMap<>();
+private final AtomicLong mergedBytes = new AtomicLong();
 
     /** What one user may do. */
     private record Rights(boolean root, Permissions permissions) {
@@ -157,7 +165,12 @@ public final class AuthState {
             if (user == null) {
                 return null;
             }
-            known = new Rights(user.getRolesList().contains(Names.ROOT), permissionsOf(user));
+            if (mergedBytes.get() > MAX_MERGED_BYTES) {
+mergedBytes.set(0);
+rights.clear();
+rightsByRoles.clear();
+}
+known = rightsByRoles.computeIfAbsent(List.copyOf(user.getRolesList()), names -> new Rights(names.contains(Names.ROOT), permissionsOf(user)));
             rights.put(name, known);
         }
         return known;
@@ -170,6 +183,7 @@ public final class AuthState {
             Role role = roles.get(name);
             if (role != null) {
                 granted.addAll(role.getKeyPermissionList());
+mergedBytes.addAndGet(role.getSerializedSize() + (long) RANGE_BYTES * role.getKeyPermissionCount());
             }
         }
         return new Permissions(granted);

@@ -1,7 +1,5 @@
 package io.metastore.server.admission;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.memory.MemoryUse;
@@ -25,8 +23,10 @@ import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,13 +42,13 @@ final class CallAdmission extends Http2FrameListenerDecorator {
     static final int CALL_BYTES = 16 << 10;
 
     /** The first calls of a connection are charged their typical size, so that many light clients fit. */
-private static final int LIGHT_CALL_BYTES = 4 << 10;
+    private static final int LIGHT_CALL_BYTES = 4 << 10;
 
-/** Every connection may open this many calls, and as many urgent ones, whatever others hold. */
-private static final int FREE_CALLS = 4;
+    /** Every connection may open this many calls, and as many urgent ones, whatever others hold. */
+    private static final int FREE_CALLS = 4;
 
-/** Calls are reserved in groups that double up to this size, so that event loops do not contend for the account. */
-private static final int GROUP_CALLS = 32;
+    /** Calls are reserved in groups that double up to this size, so that event loops do not contend for the account. */
+    private static final int GROUP_CALLS = 32;
 
     /** Stream windows bound the buffered input. The connection's window only has to cover the network's latency. */
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
@@ -70,7 +70,7 @@ private static final int GROUP_CALLS = 32;
     private final IntObjectMap<StallTimer> blockedOutput = new IntObjectHashMap<>();
     private @Nullable ChannelHandlerContext context;
     private final Set<Integer> freeUrgentStreams = new HashSet<>();
-private int allowedCalls = FREE_CALLS;
+    private int allowedCalls = FREE_CALLS;
     private int lastStreamId;
 
     private CallAdmission(Admission shared, Channel channel, Http2ConnectionHandler http2) {
@@ -114,9 +114,9 @@ private int allowedCalls = FREE_CALLS;
             CharSequence path = headers.path();
             if (WATCH.contentEquals(path) || KEEP_ALIVE.contentEquals(path)) {
                 inputs.put(streamId, new CallInput(this, connection.stream(streamId), CallInput.Kind.STREAMING));
-} else if (isLockOrElection(path)) {
-inputs.put(streamId, new CallInput(this, connection.stream(streamId), CallInput.Kind.BLOCKING));
-}
+            } else if (isLockOrElection(path)) {
+                inputs.put(streamId, new CallInput(this, connection.stream(streamId), CallInput.Kind.BLOCKING));
+            }
             if (connection.numActiveStreams() > allowedCalls && !admitMore(streamId, String.valueOf(path))) {
                 end(connection.stream(streamId), overloaded(streamId));
                 return;
@@ -126,24 +126,26 @@ inputs.put(streamId, new CallInput(this, connection.stream(streamId), CallInput.
     }
 
     /** Their packages are v3lockpb and v3electionpb. */
-private static boolean isLockOrElection(@Nullable CharSequence path) {
-return path != null && path.length() > 1 && path.charAt(1) == 'v';
-}
+    private static boolean isLockOrElection(@Nullable CharSequence path) {
+        return path != null && path.length() > 1 && path.charAt(1) == 'v';
+    }
 
-private boolean admitMore(int streamId, String path) {
-if (freeUrgentStreams.size() < FREE_CALLS && path.startsWith("/") && UrgentMethods.contains(path.substring(1))) {
-return freeUrgentStreams.add(streamId);
-}
-boolean admitted = shared.calls.tryAcquire(address, groupBytesAbove(allowedCalls));
-if (admitted) {
-allowedCalls += Math.min(allowedCalls, GROUP_CALLS);
-}
-return admitted;
-}
+    private boolean admitMore(int streamId, String path) {
+        if (freeUrgentStreams.size() < FREE_CALLS
+                && path.startsWith("/")
+                && UrgentMethods.contains(path.substring(1))) {
+            return freeUrgentStreams.add(streamId);
+        }
+        boolean admitted = shared.calls.tryAcquire(address, groupBytesAbove(allowedCalls));
+        if (admitted) {
+            allowedCalls += Math.min(allowedCalls, GROUP_CALLS);
+        }
+        return admitted;
+    }
 
-private static long groupBytesAbove(long calls) {
-return calls < GROUP_CALLS ? calls * LIGHT_CALL_BYTES : (long) GROUP_CALLS * CALL_BYTES;
-}
+    private static long groupBytesAbove(long calls) {
+        return calls < GROUP_CALLS ? calls * LIGHT_CALL_BYTES : (long) GROUP_CALLS * CALL_BYTES;
+    }
 
     @Override
     public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
@@ -176,17 +178,17 @@ return calls < GROUP_CALLS ? calls * LIGHT_CALL_BYTES : (long) GROUP_CALLS * CAL
             blockedOutput.remove(streamId);
         }
         if (!freeUrgentStreams.isEmpty()) {
-freeUrgentStreams.remove(streamId);
-}
-while (allowedCalls > FREE_CALLS) {
-int group = Math.min(allowedCalls / 2, GROUP_CALLS);
-// With hysteresis, so that a single call does not reserve and release a group each time.
-if (connection.numActiveStreams() > allowedCalls - group - group / 2) {
-break;
-}
-allowedCalls -= group;
-shared.calls.release(address, groupBytesAbove(allowedCalls));
-}
+            freeUrgentStreams.remove(streamId);
+        }
+        while (allowedCalls > FREE_CALLS) {
+            int group = Math.min(allowedCalls / 2, GROUP_CALLS);
+            // With hysteresis, so that a single call does not reserve and release a group each time.
+            if (connection.numActiveStreams() > allowedCalls - group - group / 2) {
+                break;
+            }
+            allowedCalls -= group;
+            shared.calls.release(address, groupBytesAbove(allowedCalls));
+        }
     }
 
     /** Fails the calls whose clients have stopped sending an admitted request. */

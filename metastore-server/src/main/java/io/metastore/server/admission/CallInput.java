@@ -30,18 +30,18 @@ final class CallInput {
     /** A sender has to advance by this much to count as making progress. */
     private static final int PROGRESS_BYTES = 512 << 10;
 
-/** A compressed lock name or candidate of this size is taken to be small. */
-private static final int SHORT_NAME_BYTES = 256;
+    /** A compressed lock name or candidate of this size is taken to be small. */
+    private static final int SHORT_NAME_BYTES = 256;
 
-/** How long a call holds a message. */
-enum Kind {
-/** Until its response, which has a timeout. */
-UNARY,
-/** Only while parsing it. */
-STREAMING,
-/** Until another call releases a lock. That call must never wait for this one's memory. */
-BLOCKING
-}
+    /** How long a call holds a message. */
+    enum Kind {
+        /** Until its response, which has a timeout. */
+        UNARY,
+        /** Only while parsing it. */
+        STREAMING,
+        /** Until another call releases a lock. That call must never wait for this one's memory. */
+        BLOCKING
+    }
 
     private final CallAdmission connection;
     private final Admission shared;
@@ -55,7 +55,7 @@ BLOCKING
 
     private long reservedBytes;
     private long bufferedBytes;
-private long retainedBytes;
+    private long retainedBytes;
     private @Nullable CompletableFuture<Void> turn;
     private @Nullable ByteBuf heldBack;
     private @Nullable StallTimer progress;
@@ -63,7 +63,6 @@ private long retainedBytes;
     private boolean ended;
     private boolean closed;
 
-    
     CallInput(CallAdmission connection, Http2Stream stream, Kind kind) {
         this.connection = connection;
         this.shared = connection.shared;
@@ -146,14 +145,14 @@ private long retainedBytes;
             return;
         }
         if (kind == Kind.BLOCKING && missingBytes > SHORT_NAME_BYTES) {
-long retained = cost / COPIES;
-if (!shared.calls.tryAcquire(connection.address, retained)) {
-connection.abort(stream, connection.overloaded(stream.id()));
-return;
-}
-retainedBytes += retained;
-}
-CompletableFuture<Void> next = shared.requests.acquire(connection.address, cost);
+            long retained = cost / COPIES;
+            if (!shared.calls.tryAcquire(connection.address, retained)) {
+                connection.abort(stream, connection.overloaded(stream.id()));
+                return;
+            }
+            retainedBytes += retained;
+        }
+        CompletableFuture<Void> next = shared.requests.acquire(connection.address, cost);
         if (next.isDone()) {
             reservedBytes = cost;
             openWindow();
@@ -244,9 +243,9 @@ CompletableFuture<Void> next = shared.requests.acquire(connection.address, cost)
 
     void close() {
         closed = true;
-if (retainedBytes > 0) {
-shared.calls.release(connection.address, retainedBytes);
-}
+        if (retainedBytes > 0) {
+            shared.calls.release(connection.address, retainedBytes);
+        }
         if (turn != null) {
             turn.cancel(false);
         }

@@ -1,8 +1,5 @@
 package io.metastore.server.admission;
 
-import io.metastore.api.rpc.LockRequest;
-import io.metastore.api.rpc.LockGrpc;
-import io.metastore.api.rpc.UnlockRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,10 +21,13 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.LockGrpc;
+import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.StatusRequest;
+import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
@@ -235,22 +235,28 @@ class AdmissionTest {
     }
 
     @Test
-void waitingLocksDoNotBlockTheUnlock() throws Exception {
-start(Map.of());
-var locks = LockGrpc.newFutureStub(channel).withCompression("gzip");
-List<ListenableFuture<?>> unlocks = new ArrayList<>();
-for (int id = 1; id <= 40; id++) {
-LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
-}
-for (int id = 1; id <= 40; id++) {
-unlocks.add(Futures.transformAsync(locks.lock(LockRequest.newBuilder().setName(KEY).setLease(id).build()),
- held -> locks.unlock(UnlockRequest.newBuilder().setKey(held.getKey()).build()), Runnable::run));
-}
+    void waitingLocksDoNotBlockTheUnlock() throws Exception {
+        start(Map.of());
+        var locks = LockGrpc.newFutureStub(channel).withCompression("gzip");
+        List<ListenableFuture<?>> unlocks = new ArrayList<>();
+        for (int id = 1; id <= 40; id++) {
+            LeaseGrpc.newBlockingStub(channel)
+                    .leaseGrant(
+                            LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+        }
+        for (int id = 1; id <= 40; id++) {
+            unlocks.add(Futures.transformAsync(
+                    locks.lock(
+                            LockRequest.newBuilder().setName(KEY).setLease(id).build()),
+                    held -> locks.unlock(
+                            UnlockRequest.newBuilder().setKey(held.getKey()).build()),
+                    Runnable::run));
+        }
 
-assertThat(Futures.allAsList(unlocks).get()).hasSize(40);
-}
+        assertThat(Futures.allAsList(unlocks).get()).hasSize(40);
+    }
 
-private void assertStatusIsServed() {
+    private void assertStatusIsServed() {
         assertThat(MaintenanceGrpc.newBlockingStub(channel)
                         .status(StatusRequest.getDefaultInstance())
                         .getLeader())

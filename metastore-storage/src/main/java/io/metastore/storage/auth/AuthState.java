@@ -1,6 +1,5 @@
 package io.metastore.storage.auth;
 
-import java.util.concurrent.atomic.AtomicLong;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.Permission;
@@ -14,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,18 +28,18 @@ public final class AuthState {
             new AuthState(false, 1, Collections.emptySortedMap(), Collections.emptySortedMap());
 
     /** Bounds the cached merged permissions, which can grow with users times permissions. */
-private static final long MAX_MERGED_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long MAX_MERGED_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
-private static final int RANGE_BYTES = 128;
+    private static final int RANGE_BYTES = 128;
 
-private final boolean enabled;
+    private final boolean enabled;
     private final long revision;
     private final SortedMap<String, User> users;
     private final SortedMap<String, Role> roles;
     // Merged when first asked for: most users ask for nothing between two changes.
     private final Map<String, Rights> rights = new ConcurrentHashMap<>();
-private final Map<List<String>, Rights> rightsByRoles = new ConcurrentHashMap<>();
-private final AtomicLong mergedBytes = new AtomicLong();
+    private final Map<List<String>, Rights> rightsByRoles = new ConcurrentHashMap<>();
+    private final AtomicLong mergedBytes = new AtomicLong();
 
     /** What one user may do. */
     private record Rights(boolean root, Permissions permissions) {
@@ -166,11 +166,13 @@ private final AtomicLong mergedBytes = new AtomicLong();
                 return null;
             }
             if (mergedBytes.get() > MAX_MERGED_BYTES) {
-mergedBytes.set(0);
-rights.clear();
-rightsByRoles.clear();
-}
-known = rightsByRoles.computeIfAbsent(List.copyOf(user.getRolesList()), names -> new Rights(names.contains(Names.ROOT), permissionsOf(user)));
+                mergedBytes.set(0);
+                rights.clear();
+                rightsByRoles.clear();
+            }
+            known = rightsByRoles.computeIfAbsent(
+                    List.copyOf(user.getRolesList()),
+                    names -> new Rights(names.contains(Names.ROOT), permissionsOf(user)));
             rights.put(name, known);
         }
         return known;
@@ -183,7 +185,7 @@ known = rightsByRoles.computeIfAbsent(List.copyOf(user.getRolesList()), names ->
             Role role = roles.get(name);
             if (role != null) {
                 granted.addAll(role.getKeyPermissionList());
-mergedBytes.addAndGet(role.getSerializedSize() + (long) RANGE_BYTES * role.getKeyPermissionCount());
+                mergedBytes.addAndGet(role.getSerializedSize() + (long) RANGE_BYTES * role.getKeyPermissionCount());
             }
         }
         return new Permissions(granted);

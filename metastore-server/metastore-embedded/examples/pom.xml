@@ -10,6 +10,7 @@
     <module>quick-start</module>
     <module>spring-boot</module>
     <module>leader-election</module>
+    <module>growing-service</module>
     <module>jetcd-failover</module>
     <module>benchmark</module>
     <module>hosts/protobuf-3</module>

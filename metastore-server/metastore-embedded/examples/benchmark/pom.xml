@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>benchmark</artifactId>
-  <description>Start-up time and in-process read latency</description>
+  <description>Start-up time, in-process read latency and remote throughput</description>
   <properties>
     <main.class>example.EmbeddingBenchmark</main.class>
   </properties>

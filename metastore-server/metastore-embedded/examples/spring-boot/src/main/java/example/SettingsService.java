@@ -16,8 +16,6 @@ public class SettingsService {
 
     @Bean
     MetaStore metaStore(@Value("${settings.data-dir}") String dataDir) {
-        return MetaStore.inMemory(Path.of(dataDir))
-                .flags("--auto-compaction-retention=1h")
-                .start();
+        return MetaStore.inMemory(Path.of(dataDir)).start();
     }
 }

@@ -8,6 +8,7 @@ import io.metastore.embedded.client.ClusterMember;
 import io.metastore.embedded.client.MemberStatus;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
+import io.metastore.embedded.client.Relay;
 import io.metastore.embedded.testing.Ports;
 import java.net.URI;
 import java.nio.file.Path;
@@ -102,6 +103,15 @@ class JoinTest {
         try (MetaStore a = first().start()) {
             Map<String, URI> longer = Map.of("a", a.peerEndpoints().get(0), "b", urlB, "c", Ports.freeUrl());
             assertFails(MetaStore.inMemory().cluster("b", longer), urlA + "] belong to another cluster");
+        }
+    }
+
+    @Test
+    void slowPeerOfAnotherClusterIsNotMistakenForAStoppedOne() throws Exception {
+        try (MetaStore a = first().start(); Relay slow = new Relay(a.peerEndpoints().get(0))) {
+            slow.muteNext();
+            Map<String, URI> longer = Map.of("a", URI.create("http://" + slow.endpoint()), "b", urlB);
+            assertFails(MetaStore.inMemory().cluster("b", longer), "belong to another cluster");
         }
     }
 

@@ -221,7 +221,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
         }
         List<URI> foreign = new ArrayList<>();
         for (URI url : others) {
-            MembersResponse cluster = PeerDiscovery.askAny(dialer, List.of(url)).orElse(null);
+            MembersResponse cluster = PeerDiscovery.askIfRunning(dialer, url).orElse(null);
             if (cluster == null) {
                 continue;
             }

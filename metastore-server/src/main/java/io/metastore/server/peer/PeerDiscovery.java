@@ -6,8 +6,11 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerGrpc;
+import io.metastore.server.config.HostPort;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -63,6 +66,25 @@ public final class PeerDiscovery {
                 return answer;
             }
             TimeUnit.NANOSECONDS.sleep(PAUSE.toNanos());
+        }
+    }
+
+    /** Queries a peer that may be down. If it times out but accepts connections, either side is only slow, so it gets longer. */
+    public static Optional<MembersResponse> askIfRunning(PeerDialer dialer, URI url) {
+        long start = System.nanoTime();
+        Optional<MembersResponse> response = askAny(dialer, List.of(url));
+        boolean timedOut = response.isEmpty() && System.nanoTime() - start >= TIMEOUT.toNanos();
+        return timedOut && HostPort.of(url).filter(PeerDiscovery::isListening).isPresent()
+                ? askEach(dialer, List.of(url), any -> true, NEEDED_TIMEOUT)
+                : response;
+    }
+
+    private static boolean isListening(HostPort peer) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(peer.host(), peer.port()), (int) TIMEOUT.toMillis() / 2);
+            return true;
+        } catch (IOException down) {
+            return false;
         }
     }
 

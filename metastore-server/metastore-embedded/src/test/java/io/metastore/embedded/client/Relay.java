@@ -10,21 +10,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A TCP proxy in front of one member, which can discard the responses on its open connections. */
-final class Relay implements AutoCloseable {
+public final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<Socket> muted = ConcurrentHashMap.newKeySet();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile URI target;
+private final AtomicBoolean mutesNext = new AtomicBoolean();
 
-    Relay(URI target) throws IOException {
+    public Relay(URI target) throws IOException {
         this.target = target;
         threads.submit(this::accept);
     }
 
-    String endpoint() {
+    public String endpoint() {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
@@ -33,7 +35,9 @@ final class Relay implements AutoCloseable {
         target = other;
     }
 
-    void mute() {
+    public void muteNext() { mutesNext.set(true); }
+
+void mute() {
         muted.addAll(sockets);
     }
 
@@ -48,6 +52,7 @@ final class Relay implements AutoCloseable {
             Socket client = listener.accept();
             Socket member = new Socket(target.getHost(), target.getPort());
             sockets.add(client);
+if (mutesNext.getAndSet(false)) { muted.add(client); }
             threads.submit(() -> copy(client, member));
             threads.submit(() -> copy(member, client));
         }

@@ -108,7 +108,8 @@ class JoinTest {
 
     @Test
     void slowPeerOfAnotherClusterIsNotMistakenForAStoppedOne() throws Exception {
-        try (MetaStore a = first().start(); Relay slow = new Relay(a.peerEndpoints().get(0))) {
+        try (MetaStore a = first().start();
+                Relay slow = new Relay(a.peerEndpoints().get(0))) {
             slow.muteNext();
             Map<String, URI> longer = Map.of("a", URI.create("http://" + slow.endpoint()), "b", urlB);
             assertFails(MetaStore.inMemory().cluster("b", longer), "belong to another cluster");

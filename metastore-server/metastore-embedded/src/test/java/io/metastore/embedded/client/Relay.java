@@ -19,7 +19,7 @@ public final class Relay implements AutoCloseable {
     private final Set<Socket> muted = ConcurrentHashMap.newKeySet();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile URI target;
-private final AtomicBoolean mutesNext = new AtomicBoolean();
+    private final AtomicBoolean mutesNext = new AtomicBoolean();
 
     public Relay(URI target) throws IOException {
         this.target = target;
@@ -35,9 +35,11 @@ private final AtomicBoolean mutesNext = new AtomicBoolean();
         target = other;
     }
 
-    public void muteNext() { mutesNext.set(true); }
+    public void muteNext() {
+        mutesNext.set(true);
+    }
 
-void mute() {
+    void mute() {
         muted.addAll(sockets);
     }
 
@@ -52,7 +54,9 @@ void mute() {
             Socket client = listener.accept();
             Socket member = new Socket(target.getHost(), target.getPort());
             sockets.add(client);
-if (mutesNext.getAndSet(false)) { muted.add(client); }
+            if (mutesNext.getAndSet(false)) {
+                muted.add(client);
+            }
             threads.submit(() -> copy(client, member));
             threads.submit(() -> copy(member, client));
         }

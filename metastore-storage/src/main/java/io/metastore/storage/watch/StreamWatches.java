@@ -235,6 +235,15 @@ public final class StreamWatches {
         lane.flush();
     }
 
+    /** Notifies the synced watches that want progress, idle or not, so that they resume from the current revision. */
+    public void finalProgress() {
+        lane.takeInbox();
+        quiet.clear();
+        watchers.values().stream().filter(Watcher::wantsProgress).forEach(quiet::add);
+        tellQuiet();
+        lane.flush();
+    }
+
     /**
      * Queues as many progress notifications as fit. The rest follow once those are written.
      */

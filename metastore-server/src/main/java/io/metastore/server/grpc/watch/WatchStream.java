@@ -307,7 +307,12 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
      * Thread-safe.
      */
     void end(Status status) {
-        onLane(() -> finish(status));
+        onLane(() -> {
+            if (!closed && watches != null && progressTicks != null) {
+                watches.finalProgress();
+            }
+            finish(status);
+        });
     }
 
     private void finish(Status status) {

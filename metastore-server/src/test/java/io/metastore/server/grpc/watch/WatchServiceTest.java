@@ -274,6 +274,21 @@ class WatchServiceTest {
     }
 
     @Test
+    void sendsProgressBeforeClosingAStream() throws Exception {
+        WatchCall call = WatchCall.open(server().channel(true));
+        call.create(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setProgressNotify(true));
+        call.next();
+        server.put("a", "1");
+        long revision = call.next().getHeader().getRevision();
+        server.put("other", "1");
+
+        server.service.close();
+
+        assertThat(call.next().getHeader().getRevision()).isEqualTo(revision + 1);
+        assertThat(call.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    }
+
+    @Test
     void aStoppingServerEndsAllCalls() throws Exception {
         WatchCall call = WatchCall.open(server().channel(true));
         call.create("a");

@@ -26,7 +26,8 @@ final class CommandChecker {
     private static final Pattern EXTERNAL_PROPERTY =
             Pattern.compile("skipTests|(surefire|failsafe|jazzer|com|sun)\\..*");
 
-    private final String poms = Repository.read(Repository.poms());
+    private final String poms = Repository.read(Repository.poms())
+            + Repository.read(Repository.ROOT.resolve("metastore-server/metastore-embedded/examples/pom.xml"));
     private final String code = Repository.read(Repository.sources("src", ".java"));
     private final String mainCode = Repository.read(Repository.sources("src/main", ".java"));
     private final String benchCode = Repository.read(Repository.files("metastore-bench/src/main", ".java").stream());

@@ -276,7 +276,9 @@ class WatchServiceTest {
     @Test
     void sendsProgressBeforeClosingAStream() throws Exception {
         WatchCall call = WatchCall.open(server().channel(true));
-        call.create(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).setProgressNotify(true));
+        call.create(WatchCreateRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("a"))
+                .setProgressNotify(true));
         call.next();
         server.put("a", "1");
         long revision = call.next().getHeader().getRevision();

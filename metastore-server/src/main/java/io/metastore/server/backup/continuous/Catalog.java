@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -110,10 +111,31 @@ final class Catalog {
     }
 
     /** The timelines that no other has replaced. Normally there is one. */
-    List<Timeline> current() {
-        return timelines.stream()
-                .filter(timeline -> timelines.stream().noneMatch(other -> other.replaces(timeline)))
-                .toList();
+    List<Timeline> current() throws IOException {
+        List<Timeline> current = new ArrayList<>(timelines);
+        for (Timeline later : timelines) {
+            for (Timeline earlier : List.copyOf(current)) {
+                if (later.replaces(earlier) && mayBeRelated(later, earlier)) {
+                    current.remove(earlier);
+                }
+            }
+        }
+        return current;
+    }
+
+    /** Clusters can share a backup directory, and the restore of one must not hide the others. */
+    private boolean mayBeRelated(Timeline restored, Timeline other) throws IOException {
+        return restored.clusterId() == other.clusterId()
+                || parentOf(restored).isEmpty()
+                || !Collections.disjoint(clusterIdsOfLineage(restored), clusterIdsOfLineage(other));
+    }
+
+    private List<Long> clusterIdsOfLineage(Timeline timeline) throws IOException {
+        List<Long> ids = new ArrayList<>();
+        for (Timeline each = timeline; each != null; each = parentOf(each).orElse(null)) {
+            ids.add(each.clusterId());
+        }
+        return ids;
     }
 
     Optional<Timeline> parentOf(Timeline timeline) throws IOException {

@@ -75,13 +75,17 @@ final class BackedUpStore implements AutoCloseable {
     }
 
     void startBackup() {
+        startBackup(1);
+    }
+
+    void startBackup(long clusterId) {
         ThreadFactory factory = task -> {
             Thread thread = new Thread(task);
             threads.add(thread);
             return thread;
         };
         backup = new ContinuousBackup(
-                config, directory, state, 1, 1 << 20, factory, () -> Instant.ofEpochMilli(millis.get()));
+                config, directory, state, clusterId, 1 << 20, factory, () -> Instant.ofEpochMilli(millis.get()));
     }
 
     /** Unlike a member, waits for the threads however slow the disk is. */

@@ -448,6 +448,21 @@ class ContinuousBackupTest {
     }
 
     @Test
+    void restoreDoesNotHideAnotherClusterInTheDirectory() throws IOException {
+        try (BackedUpStore unrelated = new BackedUpStore(root, scratch, new MemoryEngine())) {
+            unrelated.startBackup(99);
+            unrelated.putEach("x");
+        }
+        store.putEach("a", "b", "c", "d", "e", "f");
+        continueFrom(5, 2);
+        store.putEach("y");
+
+        assertThat(run("list").output()).containsOnlyOnce("(abandoned)");
+        assertThatThrownBy(() -> restored(Optional.empty(), History.CURRENT))
+                .hasMessageContainingAll("different clusters", "up to revision 2", "up to revision 6");
+    }
+
+    @Test
     void aRemovedMembersBackupStaysInTheTimelineAfterRetention() throws IOException {
         try (BackedUpStore removed = new BackedUpStore(root, scratch, 1)) {
             removed.putEach("a");

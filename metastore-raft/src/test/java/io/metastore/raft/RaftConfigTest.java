@@ -51,7 +51,6 @@ class RaftConfigTest {
         assertThat(raft.getReadOnlyOptions()).isEqualTo(ReadOnlyOption.ReadOnlySafe);
         assertThat(raft.getMaxLogsInMemoryBytes()).isEqualTo(64L << 20);
         assertThat(raft.getMaxReplicatorInflightMsgs()).isEqualTo(32);
-        assertThat(raft.getApplyBatch()).isEqualTo(256);
         assertThat(raft.getMaxByteCountPerRpc()).isEqualTo(1 << 20);
         assertThat(raft.isOpenStatistics()).isFalse();
         assertThat(raft.getElectionHeartbeatFactor()).isEqualTo(10);

@@ -20,7 +20,7 @@ public final class IndexCursor {
 
     private static final int MIN_STREAMED_KEYS = 256;
     private static final int MAX_STREAMED_PAGE_KEYS = 2048;
-    private static final int ONE_PASS_INDEXED_PAGES = 8;
+    private static final int ONE_PASS_INDEXED_KEYS = 1024;
     private static final int ONE_PASS_PAGE_KEYS = 1024;
 
     private final ReadTxn txn;
@@ -31,6 +31,7 @@ public final class IndexCursor {
     private List<KeyVersion> records = List.of();
     private int position;
     private int pagesRead;
+    private long keysRead;
     private long keysToStream;
     private boolean onePass;
     private boolean changed;
@@ -54,7 +55,7 @@ public final class IndexCursor {
         return this;
     }
 
-    /** Adds only the first pages of an ascending cursor to the index. */
+    /** Adds only the first keys of an ascending cursor to the index. */
     IndexCursor onePass() {
         onePass = true;
         return this;
@@ -107,6 +108,7 @@ public final class IndexCursor {
         changed = page.lastChange > revision;
         position = 0;
         pagesRead++;
+        keysRead += records.size();
         Key end = page.range.end();
         if (reverse) {
             remaining = new KeyRange(range.start(), page.range.start());
@@ -127,7 +129,7 @@ public final class IndexCursor {
     }
 
     private IndexPage load(KeyIndex index, KeyRange range) {
-        if (onePass && pagesRead >= ONE_PASS_INDEXED_PAGES) {
+        if (onePass && keysRead >= ONE_PASS_INDEXED_KEYS) {
             return index.readOnce(range, revision, ONE_PASS_PAGE_KEYS);
         }
         if (keysToStream <= 0) {

@@ -381,7 +381,8 @@ class ServerConfigTest {
         "--feature-gates=CompactHashCheck=true",
         "--log-outputs=/l",
         "--enable-log-rotation",
-        "--backup-dir=b",
+        "--backup-dir=s3://bucket",
+        "--backup-s3-sse=aws:kms",
         "--audit-log=a"
     };
 
@@ -419,6 +420,9 @@ class ServerConfigTest {
             case LOG_ROTATION_CONFIG_JSON -> "{\"maxsize\": 7}";
             case STORAGE_ENGINE -> "memory";
             case MEMORY_BUDGET -> "268435456";
+            case BACKUP_S3_ENDPOINT -> "http://127.0.0.1:7";
+            case BACKUP_S3_ADDRESSING -> "virtual";
+            case BACKUP_S3_SSE -> "aws:kms:dsse";
             default ->
                 switch (flag.kind()) {
                     case BOOL -> flag.defaultValue().equals("true") ? "false" : "true";

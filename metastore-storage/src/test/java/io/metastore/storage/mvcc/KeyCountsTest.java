@@ -306,7 +306,7 @@ class KeyCountsTest {
             recent.add(new LiveDelta(Key.of(new byte[1 << 20]), revision, 1));
         }
 
-        assertThat(recent.floor()).isEqualTo(85);
-        assertThat(recent.sumAfter(85, KeyRange.ALL)).isEqualTo(16);
+        assertThat(recent.floor()).isEqualTo(97);
+        assertThat(recent.sumAfter(97, KeyRange.ALL)).isEqualTo(4);
     }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EtcdErrorTest {
-    /** Name, code on the wire, text. Apart from the enum, so that neither can change by accident. */
+    /** Each error's name, wire code and text. Kept separate from the enum, so that neither changes by accident. */
     private static final String TABLE = """
             # KV / Txn / MVCC
             EMPTY_KEY | INVALID_ARGUMENT | etcdserver: key is not provided
@@ -146,7 +146,7 @@ class EtcdErrorTest {
     }
 
     @Test
-    void exceptionIsNotChangedByThoseWhoShareIt() {
+    void sharedExceptionIsImmutable() {
         EtcdException thrown = EtcdError.NO_LEADER.exception();
 
         thrown.addSuppressed(new IllegalStateException());

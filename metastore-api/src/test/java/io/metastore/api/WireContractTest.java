@@ -36,7 +36,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Renders what we generate in the notation of wire.txt and compares. */
+/** Renders the generated protobuf API in the notation of wire.txt and compares it with that file. */
 class WireContractTest {
     private static final List<FileDescriptor> FILES = List.of(
             RpcProto.getDescriptor(),
@@ -84,7 +84,7 @@ class WireContractTest {
     }
 
     @Test
-    void messagesAreEtcds() {
+    void messagesMatchEtcd() {
         assertThat(messages().map(message -> "message " + message.getFullName()))
                 .containsExactlyInAnyOrderElementsOf(contract("message"));
     }
@@ -197,7 +197,7 @@ class WireContractTest {
                         oneof == null ? "" : " in " + oneof.getName());
     }
 
-    /** The lines of one kind, of which there is at least one. */
+    /** Returns the contract's lines of one kind. There must be at least one. */
     private static List<String> contract(String kind) {
         var table = Objects.requireNonNull(WireContractTest.class.getResourceAsStream("/wire.txt"));
         try (var reader = new BufferedReader(new InputStreamReader(table, StandardCharsets.UTF_8))) {

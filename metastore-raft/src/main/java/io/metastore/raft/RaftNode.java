@@ -563,7 +563,7 @@ public final class RaftNode implements AutoCloseable {
         NodeManager.getInstance().removeAddress(self.getEndpoint());
     }
 
-    /** Whether it is closed. */
+    /** Returns whether the resource is now closed. */
     private static boolean closeQuietly(String what, @Nullable AutoCloseable closeable) {
         if (closeable == null) {
             return true;

@@ -86,7 +86,7 @@ public final class ReadBarrier {
     /** Start time of the last round that a quorum acknowledged. */
     private long answeredNanos;
 
-    /** Rounds whose index the state has not reached. */
+    /** Rounds whose read index has not been applied yet. */
     private final List<Round> behind = new ArrayList<>();
 
     private boolean sweepScheduled;
@@ -178,7 +178,7 @@ public final class ReadBarrier {
         ask(round);
     }
 
-    /** The next round if one is due; it is up to the caller to {@link #ask}. */
+    /** Returns the next round if one is due. The caller must start it with {@link #ask}. */
     private @Nullable Round beginRound() {
         if (running != null || retrying || next.isEmpty()) {
             return null;

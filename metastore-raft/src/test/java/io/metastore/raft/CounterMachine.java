@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Adds up the numbers in its entries. Lives as long as the test keeps it: like a store that outlives its process. */
+/** Sums the numbers in its entries. A test can reuse it across restarts to simulate a persistent store. */
 public class CounterMachine implements ReplicatedStateMachine {
 
-    /** A number to add, and where its proposer waits. */
+    /** A proposal to add a number, with a future for the resulting sum. */
     public static class Add implements Proposal {
 
         private final ByteBuffer data;

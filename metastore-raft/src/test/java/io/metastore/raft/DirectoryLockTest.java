@@ -19,9 +19,9 @@ class DirectoryLockTest {
     @TempDir
     Path directory;
 
-    /** To POSIX whoever closes a file unlocks it for his whole process. */
+    /** Under POSIX, closing any descriptor of a file releases the process's lock on that file. */
     @Test
-    void whoIsRefusedDoesNotUnlockItForOtherProcesses() throws Exception {
+    void failedAcquireDoesNotReleaseTheLock() throws Exception {
         Path dir = Files.createDirectory(directory.resolve("dir"));
         Path link = Files.createSymbolicLink(directory.resolve("link"), dir);
         DirectoryLock held = DirectoryLock.acquire(dir);
@@ -36,7 +36,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void whoClosesItTwiceLeavesItToTheNext() throws Exception {
+    void secondCloseDoesNotReleaseTheNextOwnersLock() throws Exception {
         DirectoryLock first = DirectoryLock.acquire(directory);
         first.close();
         DirectoryLock next = DirectoryLock.acquire(directory);

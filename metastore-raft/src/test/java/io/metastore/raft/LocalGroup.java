@@ -91,7 +91,7 @@ public final class LocalGroup implements AutoCloseable {
         run(id, new CounterMachine());
     }
 
-    /** Has a member that does not run yet keep its state in this machine. */
+    /** Sets the state machine that a member uses at its next start. */
     public void run(long id, CounterMachine machine) {
         machines.put(id, machine);
     }
@@ -114,7 +114,7 @@ public final class LocalGroup implements AutoCloseable {
         return nodes;
     }
 
-    /** The running member that leads and that all others follow. */
+    /** Waits until all running members follow the same ready leader, and returns its ID. */
     public long awaitLeader() {
         long[] leader = new long[1];
         eventually("a leader that all follow", () -> {
@@ -134,7 +134,7 @@ public final class LocalGroup implements AutoCloseable {
         return nodes.keySet().stream().filter(id -> id != leader).findFirst().orElseThrow();
     }
 
-    /** Adds {@code number} wherever it can, and waits for the sum. */
+    /** Proposes {@code number} on the leader and waits for the sum. */
     long add(long number) throws Exception {
         return add(awaitLeader(), number);
     }
@@ -147,7 +147,7 @@ public final class LocalGroup implements AutoCloseable {
         return sum;
     }
 
-    /** Has {@code entries} ones added. Where the outcome of one stays unknown, another is tried. */
+    /** Adds 1, {@code entries} times. Retries proposals that are rejected or have an unknown outcome. */
     void addMany(int entries) throws Exception {
         int missing = entries;
         while (missing > 0) {
@@ -172,7 +172,10 @@ public final class LocalGroup implements AutoCloseable {
         }
     }
 
-    /** Waits until all running members hold the same: all that was acknowledged, once, and nothing that never was. */
+    /**
+     * Waits until all running members have the same sum. It must include each acknowledged proposal once, and may
+     * include those with an unknown outcome.
+     */
     public void awaitAgreement() throws Exception {
         addMany(1);
         eventually("agreement", () -> {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who takes part changes while a group runs. */
+/** Tests configuration changes in a running group. */
 @Timeout(90)
 @Tag("member")
 class MembershipChangeTest {
@@ -23,7 +23,7 @@ class MembershipChangeTest {
 
     private LocalGroup group;
 
-    /** Whose leader leads on, however busy the machine is. */
+    /** Creates a group with a long election timeout, so that a busy machine causes no leader change. */
     private LocalGroup patientGroup(int members) {
         LocalGroup made = new LocalGroup(dir, members);
         made.electionTimeout = Duration.ofSeconds(2);
@@ -36,9 +36,9 @@ class MembershipChangeTest {
         assertThat(group.fatal).isEmpty();
     }
 
-    /** jraft begins no election timer for a learner, and none when it gets its vote. */
+    /** jraft starts the election timer neither for a learner nor on its promotion. */
     @Test
-    void aLearnerThatWasStartedAnewAndPromotedIsElected() throws Exception {
+    void restartedLearnerCanBeElectedAfterPromotion() throws Exception {
         group = patientGroup(3);
         group.start(1);
         group.start(2);
@@ -55,14 +55,14 @@ class MembershipChangeTest {
 
         group.network.cut((from, to) -> from == other || to == other);
         group.add(leader, 1);
-        // The one that has all can be elected, and no other.
+        // Of the remaining members, only member 3 has the whole log and can be elected.
         group.network.cut((from, to) -> from == leader || to == leader);
 
         eventually("a new leader", () -> group.node(3).leadership().self());
     }
 
     @Test
-    void whoLeavesIsNeededUntilThatIsAgreedOn() throws Exception {
+    void removedMemberIsNeededUntilItsRemovalIsCommitted() throws Exception {
         group = patientGroup(2).startAll();
         long leader = group.awaitLeader();
         long leaving = 3 - leader;
@@ -79,9 +79,9 @@ class MembershipChangeTest {
         assertThat(left.isNeeded(leader)).isFalse();
     }
 
-    /** It could be lost with the only copy of the entry that takes its vote: then neither of the two could be elected. */
+    /** If the leader crashed with the only copy of the entry that removes it, neither member could be elected. */
     @Test
-    void ofTwoMembersTheLeaderDoesNotLeaveButHandsOver() throws Exception {
+    void leaderOfTwoTransfersLeadershipInsteadOfRemovingItself() throws Exception {
         group = patientGroup(2).startAll();
         long leader = group.awaitLeader();
         long other = 3 - leader;
@@ -95,9 +95,9 @@ class MembershipChangeTest {
         assertThat(group.node(other).isSoleVoter()).isTrue();
     }
 
-    /** The other may lose the lead again before it has changed anything. */
+    /** The new leader may lose leadership before it changes the configuration. */
     @Test
-    void norDoesItWhenTheLeadHasComeBack() throws Exception {
+    void reelectedLeaderOfTwoStillDoesNotRemoveItself() throws Exception {
         group = patientGroup(2).startAll();
         long leader = group.awaitLeader();
         long other = 3 - leader;
@@ -118,7 +118,7 @@ class MembershipChangeTest {
     }
 
     @Test
-    void whoStaysLearnsThatAnotherIsNotNeededAnyMore() throws Exception {
+    void followerLearnsThatARemovedMemberIsNoLongerNeeded() throws Exception {
         group = patientGroup(3).startAll();
         long leader = group.awaitLeader();
         long staying = leader % 3 + 1;

@@ -60,14 +60,14 @@ class RaftConfigTest {
     }
 
     @Test
-    void onlyWithoutFsyncNothingIsForced() {
+    void disablingFsyncDisablesLogAndMetadataSync() {
         RaftOptions raft = options(config().withFsync(false)).getRaftOptions();
         assertThat(raft.isSync()).isFalse();
         assertThat(raft.isSyncMeta()).isFalse();
     }
 
     @Test
-    void refusesWhatCannotWork() {
+    void rejectsInvalidSettings() {
         assertThatThrownBy(() -> RaftConfig.of("1 group", 1, List.of(1L), Path.of("dir")))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> RaftConfig.of("group", 1, List.of(2L), Path.of("dir")))

@@ -55,9 +55,9 @@ class RaftGroupTest {
                 .hasSize(1);
     }
 
-    /** jraft holds 64 MiB that are not applied, and would be sent what follows them again and again. */
+    /** A jraft follower buffers 64 MiB of unapplied entries. The leader would keep resending the later ones. */
     @Test
-    void aMemberWithoutRoomForEntriesIsNotSentThemInVain() throws Exception {
+    void leaderStopsSendingEntriesToAFollowerWithAFullBuffer() throws Exception {
         CompletableFuture<Void> goesOn = new CompletableFuture<>();
         group.run(3, new CounterMachine() {
             @Override
@@ -109,7 +109,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void readsAtEveryMemberWhatWasAcknowledgedBefore() throws Exception {
+    void readsOnEveryMemberSeeAcknowledgedWrites() throws Exception {
         group.startAll();
         for (int i = 1; i <= 50; i++) {
             long sum = group.add(1);
@@ -141,7 +141,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void aLeaderThatIsCutOffAnswersNoReadAndNoWrite() throws Exception {
+    void partitionedLeaderServesNoReadsOrWrites() throws Exception {
         group.startAll();
         group.addMany(10);
         long old = group.awaitLeader();
@@ -173,9 +173,9 @@ class RaftGroupTest {
                 .isLessThan(1000);
     }
 
-    /** The thread that applies tells of a lost lead. While it is behind raft itself refuses, and has appended nothing. */
+    /** The apply thread reports a step-down. While it lags, the node must still reject proposals without appending. */
     @Test
-    void whatComesWhenTheLeadIsLostIsKnownToBeRefused() throws Exception {
+    void proposalAfterStepDownIsRejectedWhileApplyLags() throws Exception {
         AtomicLong behind = new AtomicLong();
         CompletableFuture<Void> isBehind = new CompletableFuture<>();
         CompletableFuture<Void> goesOn = new CompletableFuture<>();
@@ -214,9 +214,9 @@ class RaftGroupTest {
         }
     }
 
-    /** Its heartbeats do not need the disk, and would keep the others from electing one of them. */
+    /** The leader's heartbeats do not need the disk, and would prevent an election. */
     @Test
-    void aLeaderWhoseDiskHangsHasAnotherLead() throws Exception {
+    void leaderWithAStalledDiskTransfersLeadership() throws Exception {
         AtomicLong hanging = new AtomicLong();
         CountDownLatch disk = new CountDownLatch(1);
         group.observers = id -> (RaftObserver) Proxy.newProxyInstance(
@@ -241,9 +241,11 @@ class RaftGroupTest {
         group.awaitAgreement();
     }
 
-    /** jraft forgets it then, and the others elect nobody else as long as they have a leader. */
+    /**
+     * jraft forgets an unreachable follower during a transfer, and its peers hold no election while they have a leader.
+     */
     @Test
-    void whoWasAwayWhenAHandoverFailedHasALeaderWhenItIsBack() throws Exception {
+    void followerThatWasDownDuringAFailedLeadershipTransferCatchesUp() throws Exception {
         AtomicBoolean lost = new AtomicBoolean();
         group.transport = new Wiretap(group.network, call -> {
             if (!call.method().equals("TimeoutNow") || lost.getAndSet(true)) {
@@ -260,9 +262,9 @@ class RaftGroupTest {
         group.awaitAgreement();
     }
 
-    /** Else one that ends when it is about to get a vote would be given one again and again, each time in vain. */
+    /** Otherwise the leader would keep trying to promote a learner that stopped just before its promotion. */
     @Test
-    void howFarAMemberIsNobodyKnowsWhenItIsGone() throws Exception {
+    void matchIndexOfAStoppedFollowerIsUnknown() throws Exception {
         group.startAll();
         long follower = group.awaitFollower();
         RaftNode leader = group.node(group.awaitLeader());
@@ -274,7 +276,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void onlyTheLeaderTakesProposals() throws Exception {
+    void onlyTheLeaderAcceptsProposals() throws Exception {
         group.startAll();
         long follower = group.awaitFollower();
         assertThatThrownBy(() -> group.add(follower, 1))
@@ -284,7 +286,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void aMemberThatComesLateGetsASnapshot() throws Exception {
+    void memberThatStartsLateReceivesASnapshot() throws Exception {
         group.snapshotEvery = 200;
         group.start(1);
         group.start(2);
@@ -307,7 +309,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void agreesAfterAllHaveStopped() throws Exception {
+    void membersConvergeAfterAFullRestart() throws Exception {
         group.startAll();
         group.addMany(100);
         for (long id = 1; id <= 3; id++) {
@@ -319,9 +321,9 @@ class RaftGroupTest {
         group.awaitAgreement();
     }
 
-    /** Else it would read all that follows its last snapshot from the log, to find that it has it. */
+    /** Otherwise the member would read all entries after its last snapshot only to skip them. */
     @Test
-    void aRestartedMemberGoesOnBehindWhatItsStateHolds() throws Exception {
+    void restartedMemberResumesFromItsAppliedIndex() throws Exception {
         group.startAll();
         group.addMany(100);
         group.awaitAgreement();
@@ -332,7 +334,7 @@ class RaftGroupTest {
             group.stop(id);
         }
 
-        // Alone, so that nobody can tell them what was agreed on: with a snapshot, and without.
+        // Start each member alone, so that no peer sends it the commit index. Only member 1 has a snapshot.
         for (long id = 1; id <= 2; id++) {
             long applied = group.machine(id).appliedIndex();
             assertThat(group.start(id).appliedIndex()).isEqualTo(applied).isGreaterThan(200);
@@ -345,7 +347,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void keepsItsLogWhenLeadersComeAndGo() throws Exception {
+    void logSurvivesRepeatedLeaderChanges() throws Exception {
         group.startAll();
         for (int i = 0; i < 5; i++) {
             group.addMany(20);

@@ -36,7 +36,7 @@ class RaftNodeTest {
 
     private final Queue<String> fatal = new ConcurrentLinkedQueue<>();
 
-    /** Applies no entry before it is let. */
+    /** Blocks apply until the test releases it. */
     private static final class HeldMachine extends CounterMachine {
         private final CountDownLatch goOn = new CountDownLatch(1);
 
@@ -105,7 +105,7 @@ class RaftNodeTest {
     @Test
     void isReadyOnlyWithAllOfItsLogApplied() throws Exception {
         for (int i = 1; i <= 20; i++) {
-            // Has lost its state each time: all of the log must be in it before a read is answered.
+            // Each start has an empty state, so the member must apply the whole log before it serves a read.
             CounterMachine replayed = new CounterMachine();
             try (RaftNode node = start(replayed)) {
                 CompletableFuture<Long> seen = new CompletableFuture<>();
@@ -133,7 +133,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void tellsTermsAndIndexes() throws Exception {
+    void reportsTermsAndIndexes() throws Exception {
         CounterMachine machine = new CounterMachine();
         try (RaftNode node = start(machine)) {
             add(node, 1);
@@ -150,7 +150,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void stopsForGoodWhenApplyFails() throws Exception {
+    void stopsPermanentlyWhenApplyFails() throws Exception {
         CounterMachine machine = new CounterMachine();
         try (RaftNode node = start(machine)) {
             add(node, 1);
@@ -179,7 +179,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void refusesMoreBytesThanMayBeOnTheirWay() throws Exception {
+    void rejectsProposalsAboveTheInFlightByteLimit() throws Exception {
         HeldMachine slow = new HeldMachine();
         try (RaftNode node = start(config().withMaxInFlightBytes(1000), slow)) {
             List<Add> adds = new ArrayList<>();
@@ -200,14 +200,14 @@ class RaftNodeTest {
                     refused++;
                 }
             }
-            // The rest are those that were on their way and those that the apply thread had taken by then.
+            // The accepted proposals were either in flight or already claimed by the apply thread.
             assertThat(refused).isPositive();
             assertThat(add(node, 1)).as("there is room again").isEqualTo(101 - refused);
         }
     }
 
     @Test
-    void isBehindAsLongAsWhatIsAgreedOnWaitsToBeApplied() throws Exception {
+    void reportsLagWhileCommittedEntriesAreUnapplied() throws Exception {
         HeldMachine slow = new HeldMachine();
         try (RaftNode node = start(slow)) {
             node.propose(new Add(1));
@@ -221,7 +221,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void takesAnEntryLargerThanASegment() throws Exception {
+    void acceptsAnEntryLargerThanASegment() throws Exception {
         CounterMachine machine = new CounterMachine();
         try (RaftNode node = start(machine)) {
             addMany(node, 3, 3 << 20);
@@ -264,7 +264,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void takesSnapshotsByNumberOfEntriesAndShortensTheLog() throws Exception {
+    void takesSnapshotsByEntryCountAndCompactsTheLog() throws Exception {
         CounterMachine machine = new CounterMachine();
         RaftConfig often = config().withSnapshotEvery(500, 0).withSegmentBytes(64 << 10);
         try (RaftNode node = start(often, machine)) {
@@ -273,7 +273,7 @@ class RaftNodeTest {
             }
             node.snapshotNow().get(10, TimeUnit.SECONDS);
             addMany(node, 1, 50);
-            // The entries since the snapshot before are kept for members that lag a little.
+            // The log keeps the entries since the previous snapshot for slightly lagging followers.
             node.snapshotNow().get(10, TimeUnit.SECONDS);
             LocalGroup.eventually("a short log", () -> files(dir.resolve("log"), ".log") <= 4);
         }
@@ -319,9 +319,9 @@ class RaftNodeTest {
         }
     }
 
-    /** Else the log of a member that is restarted often enough would never lose anything. */
+    /** Otherwise a member that restarts often would never compact its log. */
     @Test
-    void takesSnapshotsHoweverShortlyItRuns() throws Exception {
+    void snapshotThresholdCountsEntriesAcrossRestarts() throws Exception {
         RaftConfig rarely = config().withSnapshotEvery(500, 0);
         CounterMachine machine = new CounterMachine();
         for (int run = 0; run < 3; run++) {
@@ -343,7 +343,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void takesOneSnapshotAfterTheOther() throws Exception {
+    void takesSnapshotsSequentially() throws Exception {
         CounterMachine machine = new CounterMachine();
         try (RaftNode node = start(machine)) {
             List<CompletableFuture<Void>> snapshots = new ArrayList<>();
@@ -356,9 +356,9 @@ class RaftNodeTest {
         assertThat(fatal).isEmpty();
     }
 
-    /** Proposers wait for what is left to be saved. */
+    /** Saving any state that was not prepared blocks proposals. */
     @Test
-    void preparesAlsoWhatIsAppliedWhileItPreparesASnapshot() throws Exception {
+    void repeatsSnapshotPreparationForEntriesAppliedMeanwhile() throws Exception {
         CompletableFuture<RaftNode> running = new CompletableFuture<>();
         List<Long> prepared = new ArrayList<>();
         CounterMachine machine = new CounterMachine() {
@@ -400,17 +400,17 @@ class RaftNodeTest {
     }
 
     @Test
-    void keepsAllThatWasAcknowledgedWhenItIsKilled() throws Exception {
+    void acknowledgedEntriesSurviveAKill() throws Exception {
         Path killed = dir.resolve("killed");
         CounterMachine machine = new CounterMachine();
-        // Large enough that no file is made while the test looks at them.
+        // The segment is large enough that the log creates no file during the copy.
         try (RaftNode node = start(config().withSegmentBytes(8 << 20), machine)) {
             for (int i = 1; i <= 10; i++) {
                 addMany(node, 100, 50);
                 if (i % 4 == 0) {
                     node.snapshotNow().get(10, TimeUnit.SECONDS);
                 }
-                // Nothing is stopped: these are the files as they are at this moment.
+                // Copying the files of the running member simulates a kill.
                 copy(dir, killed.resolve(String.valueOf(i)));
             }
         }
@@ -429,7 +429,7 @@ class RaftNodeTest {
         assertThat(fatal).isEmpty();
     }
 
-    /** While the log goes on: what says how far it was durable is copied before it, else it could say too much. */
+    /** Copies a running member's files. Segments go last, so that no durability mark is ahead of the copied log. */
     private static void copy(Path from, Path to) throws IOException {
         for (String part : List.of("log", "meta", "snapshot")) {
             try (Stream<Path> files = Files.walk(from.resolve(part))) {
@@ -455,7 +455,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void failsWhatIsProposedToAClosedMember() throws Exception {
+    void closedMemberRejectsProposalsAndReads() throws Exception {
         RaftNode node = start(new CounterMachine());
         node.close();
         node.close();
@@ -467,7 +467,7 @@ class RaftNodeTest {
     }
 
     @Test
-    void answersEveryProposalOfAMemberThatStops() throws Exception {
+    void closeCompletesEveryPendingProposal() throws Exception {
         RaftNode node = start(new CounterMachine());
         List<Add> adds = new ArrayList<>();
         for (int i = 0; i < 5000; i++) {

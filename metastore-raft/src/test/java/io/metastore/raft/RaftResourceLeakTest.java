@@ -24,12 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What must not be there: after a member has stopped, and on the class path. */
+/** Checks for resources that a stopped member leaks, and for unwanted classes on the class path. */
 @Timeout(60)
 @Tag("member")
 class RaftResourceLeakTest {
 
-    /** Threads that jraft shares among all members of the JVM: they end by themselves within a minute. */
+    /** Threads that jraft shares among all members in the JVM. They exit within a minute. */
     private static final List<String> SHARED =
             List.of("JRaft-Group-Default-Executor", "JRaft-Internal-Closure-Executor", "JRaft-Rpc-Closure-Executor");
 
@@ -50,7 +50,7 @@ class RaftResourceLeakTest {
                         try {
                             return Files.readSymbolicLink(handle);
                         } catch (IOException e) {
-                            return handle; // the handle of this very listing
+                            return handle; // the file descriptor of this directory listing
                         }
                     })
                     .filter(target -> target.startsWith(dir))
@@ -58,9 +58,9 @@ class RaftResourceLeakTest {
         }
     }
 
-    /** It stops threads by a signal that jraft would take for itself. */
+    /** Flight Recorder suspends threads with SIGUSR2, whose handler jraft would replace. */
     @Test
-    void theFlightRecorderGoesOnSampling() throws Exception {
+    void flightRecorderKeepsSampling() throws Exception {
         new LocalGroup(dir, 1).startAll().close();
         AtomicBoolean sampled = new AtomicBoolean();
         try (RecordingStream recording = new RecordingStream()) {
@@ -94,7 +94,7 @@ class RaftResourceLeakTest {
     @Test
     @Tag("slow")
     @Timeout(120)
-    void sharedThreadsEndWithinAMinuteOrSo() throws Exception {
+    void sharedThreadsExitWithinAboutAMinute() throws Exception {
         try (LocalGroup group = new LocalGroup(dir, 3).startAll()) {
             group.addMany(1000);
         }
@@ -111,7 +111,7 @@ class RaftResourceLeakTest {
     }
 
     @Test
-    void aMemberThatDoesNotStartLeavesNothingEither() throws Exception {
+    void failedStartLeaksNoResources() throws Exception {
         LocalGroup group = new LocalGroup(dir, 1).startAll();
         group.addMany(10);
         group.stop(1);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that begins with a state of its own making goes on from it. */
+/** Starts members from a seeded state that no log produced. */
 @Timeout(60)
 @Tag("member")
 class RaftSeedTest {
@@ -23,7 +23,7 @@ class RaftSeedTest {
     private Path directory;
 
     @Test
-    void aSoleMemberGoesOnFromItsStateAndAfterARestartFromItsLog() throws Exception {
+    void soleVoterStartsFromTheSeedAndReplaysItsLogAfterARestart() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 1)) {
             seed(group, 1, 1);
             group.startAll();
@@ -39,7 +39,7 @@ class RaftSeedTest {
     }
 
     @Test
-    void membersOfOneSeedAgree() throws Exception {
+    void membersWithTheSameSeedConverge() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             for (int id = 1; id <= 3; id++) {
                 seed(group, id, 3);

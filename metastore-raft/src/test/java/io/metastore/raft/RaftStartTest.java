@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member whose files are damaged, or do not belong together, does not start, and says why. */
+/** A member with corrupt or inconsistent files refuses to start and reports the reason. */
 @Timeout(60)
 @Tag("member")
 class RaftStartTest {
@@ -64,7 +64,7 @@ class RaftStartTest {
         assertThatThrownBy(() -> start(state).close())
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContainingAll(messages);
-        // Nothing is left behind that would refuse it the next time.
+        // The failed start must leave nothing, such as a lock, that blocks the next attempt.
         assertThatThrownBy(() -> start(state).close())
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContainingAll(messages);
@@ -97,7 +97,7 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesWithoutItsLog() throws Exception {
+    void refusesToStartWithoutItsLog() throws Exception {
         runOnce(10, false);
         delete(dir().resolve("log"));
         assertRefused(machine, "raft log is missing");
@@ -125,9 +125,9 @@ class RaftStartTest {
         assertRefused(machine, "of term");
     }
 
-    /** It was sent a snapshot, and ended before its log lost what it had from a leader without a majority. */
+    /** The member received a snapshot and crashed before discarding a deposed leader's uncommitted entries. */
     @Test
-    void startsWhereTheSnapshotIsOfAnotherTermThanTheLog() throws Exception {
+    void startsWhenTheSnapshotTermConflictsWithTheLog() throws Exception {
         runOnce(10, false);
         Path log = dir().resolve("log");
         Path old = Files.move(log, temp.resolve("old"));
@@ -146,7 +146,7 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesWithoutItsVote() throws Exception {
+    void refusesToStartWithoutItsVoteFile() throws Exception {
         runOnce(10, false);
         delete(dir().resolve("meta"));
         assertRefused(machine, "no raft meta data");
@@ -165,7 +165,7 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesAChangedVote() throws Exception {
+    void refusesACorruptVoteFile() throws Exception {
         runOnce(10, false);
         Path vote = only("meta", "vote");
         byte[] whole = Files.readAllBytes(vote);
@@ -179,7 +179,7 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesADamagedLog() throws Exception {
+    void refusesACorruptLog() throws Exception {
         runOnce(10, false);
         flip(only("log", ".log"), 4200);
         assertRefused(machine, "raft log is damaged", "offset");
@@ -202,7 +202,7 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesASnapshotWithoutAFile() throws Exception {
+    void refusesASnapshotWithAMissingFile() throws Exception {
         runOnce(10, true);
         Files.delete(only("snapshot", "counter"));
         assertRefused(machine, "counter is missing");
@@ -210,14 +210,14 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesAShortenedSnapshot() throws Exception {
+    void refusesATruncatedSnapshot() throws Exception {
         runOnce(10, true);
         Files.writeString(only("snapshot", "counter"), "");
         assertRefused(machine, "instead of");
     }
 
     @Test
-    void refusesToLoadAChangedSnapshot() throws Exception {
+    void refusesToLoadACorruptSnapshot() throws Exception {
         runOnce(10, true);
         flip(only("snapshot", "counter"), 0);
         assertRefused(new CounterMachine(), "checksum");
@@ -229,14 +229,14 @@ class RaftStartTest {
     }
 
     @Test
-    void refusesASnapshotWithMoreFilesThanItHad() throws Exception {
+    void refusesASnapshotWithExtraFiles() throws Exception {
         runOnce(10, true);
         Files.writeString(only("snapshot", "counter").resolveSibling("another"), "x");
         assertRefused(machine, "does not belong to it");
     }
 
     @Test
-    void refusesAChangedManifest() throws Exception {
+    void refusesACorruptManifest() throws Exception {
         runOnce(10, true);
         Path manifest = only("snapshot", "manifest");
         byte[] whole = Files.readAllBytes(manifest);
@@ -253,7 +253,7 @@ class RaftStartTest {
     @Test
     void startsAfterACrashWithinItsFirstStart() throws Exception {
         runOnce(0, false);
-        // The log is there before the vote, and holds nothing yet.
+        // The first start creates the empty log before the vote file.
         Path first = temp.resolve("first");
         Files.createDirectories(first);
         try (var log = SegmentedLog.open(first.resolve("log"), LogOptions.DEFAULT, false)) {

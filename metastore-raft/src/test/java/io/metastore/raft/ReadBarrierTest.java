@@ -25,7 +25,7 @@ class ReadBarrierTest {
 
     private record Asked(LongConsumer found, Consumer<String> failed) {}
 
-    /** Answers rounds when the test says so. */
+    /** Records ReadIndex requests, so that the test can respond to them. */
     private static final class Quorum implements ReadIndexSource {
 
         final List<Asked> asked = new CopyOnWriteArrayList<>();
@@ -60,7 +60,7 @@ class ReadBarrierTest {
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
     private ReadBarrier barrier = new ReadBarrier(quorum, timer, TimeUnit.HOURS.toNanos(1), TimeUnit.HOURS.toNanos(1));
 
-    /** For tests of what happens when a time is over. In the others a busy machine may take as long as it likes. */
+    /** Sets short timeouts. Only timeout tests use them, so that a busy machine cannot fail the other tests. */
     private void hurry() {
         barrier = new ReadBarrier(quorum, timer, TimeUnit.SECONDS.toNanos(2), TimeUnit.MILLISECONDS.toNanos(300));
     }
@@ -77,7 +77,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void letsASoleVoterPassOnItsOwnThread() {
+    void soleVoterServesReadsOnTheCallingThread() {
         assertThat(barrier.isOpen()).isFalse();
         quorum.alone = true;
         assertThat(barrier.isOpen()).isTrue();
@@ -86,7 +86,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void passesWhenAQuorumConfirmsWhatIsApplied() {
+    void passesWhenTheReadIndexIsAlreadyApplied() {
         CompletableFuture<Void> read = read();
         assertThat(read).isNotDone();
         quorum.asked.get(0).found.accept(10);
@@ -94,7 +94,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void catchingUpOutlastsTheTimeOfARead() throws Exception {
+    void catchUpIgnoresTheReadTimeout() throws Exception {
         barrier = new ReadBarrier(quorum, timer, TimeUnit.SECONDS.toNanos(1), TimeUnit.HOURS.toNanos(1));
         CompletableFuture<Void> caughtUp = barrier.catchUp();
         quorum.asked.get(0).found.accept(20);
@@ -107,14 +107,14 @@ class ReadBarrierTest {
     }
 
     @Test
-    void catchingUpEndsWithTheMember() {
+    void catchUpFailsOnClose() {
         CompletableFuture<Void> caughtUp = barrier.catchUp();
         barrier.close();
         assertThat(caughtUp).isCompletedExceptionally();
     }
 
     @Test
-    void sharesOneRoundAmongReadsThatCameBeforeIt() {
+    void readsThatArriveDuringARoundShareTheNextOne() {
         CompletableFuture<Void> first = read();
         CompletableFuture<Void> second = read();
         CompletableFuture<Void> third = read();
@@ -132,7 +132,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void waitsForTheStateToReachTheIndex() throws Exception {
+    void waitsUntilTheReadIndexIsApplied() throws Exception {
         CompletableFuture<Void> read = read();
         quorum.asked.get(0).found.accept(12);
         assertThat(read).isNotDone();
@@ -151,7 +151,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void confirmsTheLeadWhateverHasYetToBeApplied() {
+    void confirmsLeadershipWithoutWaitingForApply() {
         CompletableFuture<Void> confirmed = confirmLead();
         assertThat(confirmed).isNotDone();
         quorum.asked.get(0).found.accept(12);
@@ -160,7 +160,7 @@ class ReadBarrierTest {
 
     /** A client renews thousands of leases one after another. */
     @Test
-    void oneAnswerConfirmsTheLeadToManyAndLetsNoReadPass() {
+    void reusesARoundForLeadershipChecksButNotForReads() {
         List<String> told = new CopyOnWriteArrayList<>();
         barrier.confirmLead(() -> told.add("first"), why -> told.add("failed"));
         assertThat(told).isEmpty();
@@ -175,9 +175,9 @@ class ReadBarrierTest {
         assertThat(quorum.asked).hasSize(2);
     }
 
-    /** The next leader answers, too. */
+    /** A ReadIndex response can also come from the new leader. */
     @Test
-    void confirmsNoLeadThatIsLost() {
+    void doesNotConfirmLostLeadership() {
         CompletableFuture<Void> confirmed = confirmLead();
         quorum.leads = false;
         quorum.asked.get(0).found.accept(12);
@@ -185,7 +185,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void countsWhenRoundsBeginToFailAndWhichAreSlow() {
+    void countsConsecutiveFailuresOnceAndCountsSlowRounds() {
         hurry();
         var unused = read();
         for (int failed = 0; failed < 3; failed++) {
@@ -198,9 +198,9 @@ class ReadBarrierTest {
         eventually("a round given up", () -> barrier.slowRounds() > 0);
     }
 
-    /** raft tells that a round failed while it holds a lock that it also takes to say what is applied. */
+    /** jraft reports a failed round while holding a lock that it also takes to return the applied index. */
     @Test
-    void raftMayTellAnOutcomeWhileItIsAskedWhatIsApplied() throws Exception {
+    void readsTheAppliedIndexWithoutHoldingTheBarrierLock() throws Exception {
         CompletableFuture<Boolean> told = new CompletableFuture<>();
         CompletableFuture<Void> read = read();
         quorum.whileLookingUp =
@@ -216,7 +216,7 @@ class ReadBarrierTest {
         assertThat(read).isDone();
     }
 
-    /** Whether that comes to its end on a thread of its own. */
+    /** Runs the task on another thread and returns whether it completes within three seconds. */
     private static boolean endsSoon(Runnable task) {
         try {
             CompletableFuture.runAsync(task, Executors.newSingleThreadExecutor())
@@ -230,7 +230,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void findsAnIndexThatWasAppliedWithoutAWord() throws Exception {
+    void detectsAnIndexAppliedWithoutNotification() throws Exception {
         CompletableFuture<Void> read = read();
         quorum.asked.get(0).found.accept(12);
         quorum.applied = 13;
@@ -238,7 +238,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void asksAgainWhenARoundFails() throws Exception {
+    void retriesAFailedRound() throws Exception {
         CompletableFuture<Void> read = read();
         quorum.asked.get(0).failed.accept("no leader");
         eventually("second round", () -> quorum.asked.size() == 2);
@@ -248,7 +248,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void asksAgainWhenNobodyAnswers() {
+    void retriesARoundThatTimesOut() {
         hurry();
         CompletableFuture<Void> read = read();
         eventually("second round", () -> quorum.asked.size() > 1);
@@ -262,7 +262,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void failsAReadWhenItsTimeIsOver() {
+    void failsAReadOnTimeout() {
         hurry();
         CompletableFuture<Void> unanswered = read();
         CompletableFuture<Void> behind = read();
@@ -281,7 +281,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void failsAllWhenItCloses() {
+    void closeFailsAllReads() {
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         reads.add(read());
         quorum.asked.get(0).found.accept(100);
@@ -293,7 +293,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void goesOnWhenAReaderThrows() {
+    void continuesWhenAReadCallbackThrows() {
         barrier.pass(
                 () -> {
                     throw new IllegalStateException("told to fail");
@@ -306,7 +306,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void tellsAllWhoWaitWhenItCloses() {
+    void closeFailsRemainingReadsWhenACallbackThrows() {
         barrier.pass(() -> {}, why -> {
             throw new IllegalStateException("a reader that cannot be told");
         });

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member is sent a snapshot, as the others' logs lack what it needs, and something comes in between. */
+/** Injects faults while a follower receives a snapshot because its peers have compacted the entries it needs. */
 @Timeout(90)
 @Tag("member")
 class SnapshotInstallTest {
@@ -57,12 +57,12 @@ class SnapshotInstallTest {
         group.start(1);
         group.start(2);
         takeSnapshots();
-        takeSnapshots(); // with each, the log loses what the one before holds
+        takeSnapshots(); // each snapshot compacts the log up to the previous one
     }
 
     private void takeSnapshots() throws Exception {
         group.addMany(100);
-        group.awaitAgreement(); // or a member that is behind keeps its log
+        group.awaitAgreement(); // otherwise a lagging member would not compact its log
         for (RaftNode node : group.running().values()) {
             node.snapshotNow().get(10, TimeUnit.SECONDS);
         }
@@ -96,7 +96,7 @@ class SnapshotInstallTest {
         return call.method().equals(PeerMethods.INSTALL_SNAPSHOT);
     }
 
-    /** Starts the late member, and keeps the first part of the state that it asks for. */
+    /** Starts the late member and holds back its first request for a state chunk. */
     private Call startAndKeepAPart() throws Exception {
         CompletableFuture<Call> kept = new CompletableFuture<>();
         tap = call -> {
@@ -108,9 +108,9 @@ class SnapshotInstallTest {
         return kept.get(20, TimeUnit.SECONDS);
     }
 
-    /** The leader loses the connection by which it has asked for this, closes the snapshot and sends it anew. */
+    /** The leader loses the connection of its InstallSnapshot request, closes the snapshot and sends it again. */
     @Test
-    void asksNoMoreForASnapshotThatTheLeaderHasClosed() throws Exception {
+    void stopsRequestingASnapshotThatTheLeaderHasClosed() throws Exception {
         CompletableFuture<Call> install = new CompletableFuture<>();
         CompletableFuture<Call> kept = new CompletableFuture<>();
         CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -144,9 +144,9 @@ class SnapshotInstallTest {
         assertThat(askedInVain).hasValue(1);
     }
 
-    /** A heartbeat overtakes a probe while the leader's log is cut. jraft by itself sends nothing but heartbeats from then on. */
+    /** A heartbeat overtakes a probe while the leader compacts its log. Unpatched jraft then sends only heartbeats. */
     @Test
-    void getsAnotherSnapshotWhenTheRefusalOfAProbeHasEndedTheFirst() throws Exception {
+    void receivesAnotherSnapshotWhenAProbeRejectionAbortsTheFirst() throws Exception {
         leaveLateMemberBehindUnknownToTheLeader();
         CompletableFuture<Call> probe = new CompletableFuture<>();
         CompletableFuture<Call> heartbeat = new CompletableFuture<>();
@@ -162,7 +162,7 @@ class SnapshotInstallTest {
         };
         group.start(LATE);
         RaftNode leader = group.node(heartbeat.get(20, TimeUnit.SECONDS).from());
-        heartbeat.join().passOn(new Nobody()); // so that all know who leads
+        heartbeat.join().passOn(new Nobody()); // so that all members know the leader
         for (int i = 0; i < 2; i++) {
             group.addMany(100);
             leader.snapshotNow().get(10, TimeUnit.SECONDS);
@@ -176,7 +176,7 @@ class SnapshotInstallTest {
         awaitSnapshotAtLateMember();
     }
 
-    /** With a log that is not empty: from the beginning of a log jraft can always probe again. */
+    /** Leaves the late member with a non-empty log, because jraft can always probe again from the start of a log. */
     private void leaveLateMemberBehindUnknownToTheLeader() throws Exception {
         group.start(LATE);
         group.awaitAgreement();
@@ -225,7 +225,7 @@ class SnapshotInstallTest {
     }
 
     @Test
-    void asksAgainForPartsThatGetLost() throws Exception {
+    void retriesLostChunkRequests() throws Exception {
         Set<GetFileRequest> lost = ConcurrentHashMap.newKeySet();
         tap = call -> {
             if (call.method().equals(PeerMethods.GET_FILE) && lost.add(part(call))) {
@@ -241,10 +241,10 @@ class SnapshotInstallTest {
         assertThat(lost).hasSizeGreaterThan(1);
     }
 
-    /** It would fill the heap or the disk, or be waited for without end. */
+    /** An endless file would fill the heap or the disk, or block the follower forever. */
     @ParameterizedTest
     @CsvSource({"manifest, 1048576", "state/parts/counter, 1", "state/parts/counter, 0"})
-    void givesUpAFileThatDoesNotEnd(String file, int partBytes) throws Exception {
+    void abortsTheDownloadOfAnEndlessFile(String file, int partBytes) throws Exception {
         GetFileResponse more = GetFileResponse.newBuilder()
                 .setEof(false)
                 .setData(ByteString.copyFrom(new byte[partBytes]))
@@ -282,7 +282,7 @@ class SnapshotInstallTest {
     }
 
     @Test
-    void beginsAnewWhenItWasStoppedInTheMiddle() throws Exception {
+    void installsTheSnapshotAfterARestartDuringTheTransfer() throws Exception {
         Call part = startAndKeepAPart();
 
         group.stop(LATE);
@@ -293,9 +293,9 @@ class SnapshotInstallTest {
         awaitSnapshotAtLateMember();
     }
 
-    /** At the first call of one, at the second of the next, and so on until one comes to its end. */
+    /** Interrupts the first install at its first RPC, the next at its second, and so on until one completes. */
     @Test
-    void installationsMayBreakOffAtEveryCall() throws Exception {
+    void installSurvivesAnInterruptionAtEveryRpc() throws Exception {
         int calls = 0;
         while (breaksOffAt(calls)) {
             assertThat(group.machine(LATE).loads)
@@ -308,7 +308,9 @@ class SnapshotInstallTest {
         assertThat(calls).as("calls of an installation").isGreaterThan(3);
     }
 
-    /** Stops the late member while this call of its installation is on its way; false if there were fewer. */
+    /**
+     * Stops the late member while the given RPC of its install is in flight. Returns false if there were fewer RPCs.
+     */
     private boolean breaksOffAt(int number) throws Exception {
         AtomicInteger before = new AtomicInteger(number);
         CompletableFuture<Call> kept = new CompletableFuture<>();
@@ -332,9 +334,9 @@ class SnapshotInstallTest {
         return true;
     }
 
-    /** It has the whole snapshot then, beside a log that lacks all of it. */
+    /** After the crash, the member has the whole snapshot, but its log has none of the entries that it covers. */
     @Test
-    void whatItHadNotLoadedWhenItEndedIsLoadedWhenItStarts() throws Exception {
+    void loadsADownloadedSnapshotAtStartAfterACrash() throws Exception {
         AtomicBoolean ends = new AtomicBoolean(true);
         group.run(LATE, new CounterMachine() {
             @Override
@@ -360,7 +362,7 @@ class SnapshotInstallTest {
     }
 
     @Test
-    void aLeaderWhoseSnapshotIsDamagedTakesAnother() throws Exception {
+    void leaderReplacesACorruptSnapshot() throws Exception {
         for (long id : group.running().keySet()) {
             damage(id, "state/parts/counter");
         }
@@ -371,7 +373,7 @@ class SnapshotInstallTest {
     }
 
     @Test
-    void aLeaderWhoseManifestIsDamagedTakesAnotherSnapshot() throws Exception {
+    void leaderReplacesASnapshotWithACorruptManifest() throws Exception {
         for (long id : group.running().keySet()) {
             damage(id, SnapshotManifest.FILE_NAME);
         }
@@ -382,7 +384,7 @@ class SnapshotInstallTest {
     }
 
     @Test
-    void aLeaderWhoseSnapshotHasADamagedFileOfJraftsOwnSendsItAllTheSame() throws Exception {
+    void leaderSendsASnapshotDespiteACorruptJraftMetadataFile() throws Exception {
         for (long id : group.running().keySet()) {
             damage(id, Snapshot.JRAFT_SNAPSHOT_META_FILE);
         }
@@ -392,7 +394,7 @@ class SnapshotInstallTest {
         awaitSnapshotAtLateMember();
     }
 
-    /** A file that each snapshot of a member shares with his state. */
+    /** A state machine that hard-links one of its files into every snapshot. */
     private static final class WithTable extends CounterMachine {
         private final Path table;
 
@@ -408,7 +410,7 @@ class SnapshotInstallTest {
     }
 
     @Test
-    void anotherLeadsWhenTheStateOfTheLeaderIsDamaged() throws Exception {
+    void leaderWithCorruptStateTransfersLeadership() throws Exception {
         group.close();
         group = new LocalGroup(dir.resolve("with-tables"), 3);
         group.transport = new Wiretap(group.network, call -> tap.accept(call));
@@ -443,9 +445,9 @@ class SnapshotInstallTest {
         Files.write(snapshot.resolve(file), bytes);
     }
 
-    /** As by a leader that has missed its answers, and cut its log meanwhile. */
+    /** A leader sends such a snapshot if it missed the follower's responses and has compacted its log since. */
     @Test
-    void saysThatItHasASnapshotOfLessThanItHasApplied() throws Exception {
+    void acknowledgesASnapshotBelowItsAppliedIndexWithoutLoadingIt() throws Exception {
         CompletableFuture<Call> first = new CompletableFuture<>();
         tap = call -> {
             if (isInstall(call)) {
@@ -468,7 +470,7 @@ class SnapshotInstallTest {
         assertThat(group.machine(LATE).loads).hasValue(loads);
     }
 
-    /** Sends what was sent in the call once more, from who leads now, as a snapshot up to another entry. */
+    /** Resends the request as the current leader, with another last included index. Returns whether it succeeds. */
     private boolean takesAgain(Call install, long lastIndex) throws Exception {
         Leadership now = group.node(LATE).leadership();
         InstallSnapshotRequest.Builder request = InstallSnapshotRequest.parseFrom(install.body()).toBuilder()
@@ -495,9 +497,9 @@ class SnapshotInstallTest {
         }
     }
 
-    /** Else a learner could be made a voter meanwhile, for which jraft begins anew with him. */
+    /** Otherwise a learner could be promoted during the transfer, which makes jraft restart replication to it. */
     @Test
-    void hasNotCaughtUpWhileItIsSentASnapshot() throws Exception {
+    void followerIsNotCaughtUpWhileReceivingASnapshot() throws Exception {
         Call part = startAndKeepAPart();
         RaftNode leader = group.node(part.to());
         AtomicInteger heartbeats = new AtomicInteger();
@@ -508,7 +510,7 @@ class SnapshotInstallTest {
             call.passOn();
         };
 
-        // Each is sent when the one before was answered.
+        // The leader sends each heartbeat after the response to the previous one.
         eventually("heartbeats", () -> heartbeats.get() > 2);
         assertThat(leader.lastLogIndexOf(LATE)).isEmpty();
 

@@ -27,7 +27,7 @@ class SoleVoterTest {
     private Path directory;
 
     @Test
-    void aMemberGoesOnAloneWithAllThatItsLogHolds() throws Exception {
+    void forcedSoleVoterAppliesItsWholeLog() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             group.startAll();
             group.addMany(10);
@@ -37,7 +37,7 @@ class SoleVoterTest {
                 group.stop(id);
             }
 
-            // Nothing of it is in the state: all comes from the log.
+            // Discard the state, so that the member must replay the whole log.
             group.forget(2);
             force(group, 2);
             group.start(2);
@@ -57,7 +57,7 @@ class SoleVoterTest {
     }
 
     @Test
-    void aMemberGoesOnFromItsSnapshot() throws Exception {
+    void forcedSoleVoterStartsFromItsSnapshot() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             group.startAll();
             group.addMany(10);
@@ -78,9 +78,9 @@ class SoleVoterTest {
         }
     }
 
-    /** The others were lost while it was brought up to date. */
+    /** The member's peers were lost while it was catching up. */
     @Test
-    void aMemberGoesOnFromASnapshotThatItsLogDoesNotReach() throws Exception {
+    void forcedSoleVoterStartsFromASnapshotAheadOfItsLog() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             Set<Long> voters = Set.of(1L, 2L, 3L);
             RaftSeed.write(group.dirOf(1), voters, 20, 2, SoleVoterTest::saveNothing);
@@ -102,7 +102,7 @@ class SoleVoterTest {
     }
 
     @Test
-    void itMayBeDoneAgain() throws Exception {
+    void canBeForcedTwice() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             group.startAll();
             group.awaitAgreement();
@@ -120,7 +120,7 @@ class SoleVoterTest {
     }
 
     @Test
-    void aMemberThatHasNothingIsRefused() {
+    void rejectsAMemberWithoutData() {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             assertThatThrownBy(() -> force(group, 1))
                     .isInstanceOf(RaftStartException.class)
@@ -128,9 +128,9 @@ class SoleVoterTest {
         }
     }
 
-    /** A supervisor starts it again with the flags that it had. */
+    /** A supervisor restarts the member with the same flags. */
     @Test
-    void aMemberThatWasAloneAndKilledAfterItsFirstVoteBegins() throws Exception {
+    void soleVoterKilledAfterItsFirstVoteStarts() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 1)) {
             voteOnce(group.dirOf(1));
 
@@ -142,7 +142,7 @@ class SoleVoterTest {
     }
 
     @Test
-    void aMemberOfSeveralThatHasOnlyVotedIsRefused() throws Exception {
+    void rejectsAMemberOfALargerClusterThatHasOnlyVoted() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             voteOnce(group.dirOf(1));
 
@@ -152,7 +152,7 @@ class SoleVoterTest {
         }
     }
 
-    /** With a log that is there, and empty. */
+    /** Writes a vote file and an empty log. */
     private static void voteOnce(Path dir) throws IOException {
         Directories.create(dir);
         SegmentedLog.open(Directories.log(dir), LogOptions.DEFAULT, false).close();
@@ -160,7 +160,7 @@ class SoleVoterTest {
     }
 
     @Test
-    void aMemberThatRunsIsRefused() throws Exception {
+    void rejectsARunningMember() throws Exception {
         try (LocalGroup group = new LocalGroup(directory, 1)) {
             group.startAll();
             assertThatThrownBy(() -> force(group, 1))

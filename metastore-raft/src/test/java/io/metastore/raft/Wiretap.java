@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** Gives each call between members to a test, which passes it on, fails it or keeps it. */
+/** Intercepts each peer RPC, so that a test can forward it, fail it or hold it back. */
 public final class Wiretap implements PeerTransport {
 
     public record Call(long from, long to, String method, ByteString body, Reply reply, Consumer<Reply> wire) {
@@ -15,7 +15,7 @@ public final class Wiretap implements PeerTransport {
             wire.accept(reply);
         }
 
-        /** The call arrives; its answer goes to {@code other}. */
+        /** Delivers the request and sends its response to {@code other}. */
         void passOn(Reply other) {
             wire.accept(other);
         }
@@ -26,7 +26,7 @@ public final class Wiretap implements PeerTransport {
     private final PeerTransport wires;
     private final Consumer<Call> listener;
 
-    /** @param listener told on the thread that calls; must not block */
+    /** @param listener runs on the calling thread; must not block */
     public Wiretap(PeerTransport wires, Consumer<Call> listener) {
         this.wires = wires;
         this.listener = listener;

@@ -51,7 +51,7 @@ final class LogIndex {
         return new ArrayList<>(marked);
     }
 
-    /** The segment that holds {@code index}, null if the entry is not alive. */
+    /** The segment that holds {@code index}; null if the log does not contain the entry. */
     @Nullable
     Segment find(long index) {
         if (index < first || index > last) {

@@ -175,7 +175,7 @@ final class Segment implements AutoCloseable {
         return index < lastIndex() ? offsetOf(index + 1) : end;
     }
 
-    /** From the first live entry above {@code index} to the end of what is written. */
+    /** The number of bytes from the first live entry above {@code index} to the end of the written data. */
     long bytesAfter(long index) {
         if (entries == 0 || index >= lastIndex()) {
             return 0;

@@ -76,7 +76,7 @@ final class SegmentSupply {
         return background.submit(() -> make(id, size, free.pollFirst()));
     }
 
-    /** The segment {@code id} with room for at least {@code minSize} bytes; waits if it is not ready. */
+    /** Returns segment {@code id} with a capacity of at least {@code minSize} bytes; waits if it is not ready. */
     Segment take(long id, long size, long minSize) throws IOException {
         Future<Segment> pending = next;
         next = null;
@@ -98,7 +98,7 @@ final class SegmentSupply {
         }
     }
 
-    /** Null if it could not be made. */
+    /** Returns null if preallocation failed. */
     private static @Nullable Segment prepared(Future<Segment> pending) {
         try {
             return await(pending);

@@ -20,7 +20,7 @@ final class StableMark implements AutoCloseable {
     private static final int FIELD_BYTES = 44;
     private static final long MAGIC = 0x4d53_5354_4142_3031L; // MSSTAB01
 
-    /** The log was durable up to {@code offset} of segment {@code segmentId}, where {@code lastIndex} was its last. */
+    /** The log was durable up to {@code offset} of segment {@code segmentId}, with last index {@code lastIndex}. */
     record Position(long segmentId, long offset, long lastIndex) {
 
         boolean isBehind(Position other) {

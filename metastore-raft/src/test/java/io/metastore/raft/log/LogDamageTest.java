@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a log may look like after a crash, and what it may not. */
+/** Checks that recovery accepts the states that a crash can leave, and rejects corruption. */
 @Timeout(120)
 class LogDamageTest {
 
@@ -48,9 +48,9 @@ class LogDamageTest {
         copy = temp.resolve("copy");
     }
 
-    /** Where the frames of the newest segment end before and after its last batch; the log is left as a crash leaves it. */
+    /** Saves a copy of the log as a crash would leave it. Returns the start and end offsets of its last batch. */
     private long[] crashAfter(long first, long last, int bytes) throws IOException {
-        // Never closed: a clean stop would write one more frame.
+        // Copied before it is closed, because a clean shutdown writes one more frame.
         SegmentedLog crashed = open(log);
         if (first > 1) {
             append(crashed, first - 1, 1, ENTRY);
@@ -68,7 +68,7 @@ class LogDamageTest {
     }
 
     @Test
-    void cutsOffATornLastBatchWhereverItTore() throws IOException {
+    void discardsALastBatchTornAtAnyOffset() throws IOException {
         long[] last = crashAfter(21, 25, ENTRY);
         Path crashed = temp.resolve("crashed");
         byte[] whole = Files.readAllBytes(segmentFiles(crashed).get(0));
@@ -90,7 +90,7 @@ class LogDamageTest {
     }
 
     @Test
-    void cutsOffALastBatchWhoseSectorsCameInAnyOrder() throws IOException {
+    void discardsALastBatchWithMissingSectors() throws IOException {
         long[] last = crashAfter(21, 50, ENTRY);
         Path crashed = temp.resolve("crashed");
         byte[] whole = Files.readAllBytes(segmentFiles(crashed).get(0));
@@ -115,12 +115,12 @@ class LogDamageTest {
     }
 
     @Test
-    void goesOnAfterATornEndAsIfItHadNotBeen() throws IOException {
+    void appendsAfterDiscardingATornTail() throws IOException {
         long[] last = crashAfter(21, 50, ENTRY);
         Path crashed = temp.resolve("crashed");
         Path file = segmentFiles(crashed).get(0);
         overwrite(file, last[1] - 20, new byte[20]);
-        // Shorter than what tore: the rest of that lies behind and must mean nothing, after another crash too.
+        // The new frame is shorter than the torn one. Recovery must ignore the remainder, even after another crash.
         SegmentedLog shorter = open(crashed);
         append(shorter, 21, 2, 8);
         crash(shorter, crashed, copy);
@@ -131,7 +131,7 @@ class LogDamageTest {
         }
     }
 
-    /** Keeps what power cuts may leave of a file: of each write that is not synced yet, all but one sector. */
+    /** Records file contents that a power failure could leave: each unsynced write with one sector missing. */
     private static final class PowerCuts implements LogObserver {
         private static final int SECTOR = 512;
 
@@ -176,7 +176,7 @@ class LogDamageTest {
         long[] last = crashAfter(21, 25, ENTRY);
         Path killed = temp.resolve("crashed");
         Path file = segmentFiles(killed).get(0);
-        // The kill came before the sync: the last batch is in the page cache alone.
+        // The process was killed before the fsync, so the last batch is only in the page cache.
         byte[] device = Files.readAllBytes(file);
         Arrays.fill(device, (int) last[0], (int) last[1], (byte) 0);
         PowerCuts cuts = new PowerCuts(file, device);
@@ -193,9 +193,9 @@ class LogDamageTest {
         }
     }
 
-    /** As after a sync that failed, when the kernel has dropped what it held and reads the device. */
+    /** Simulates a failed fsync, after which the kernel evicts the pages and reads them from disk again. */
     @Test
-    void doesNotGoOnBehindALastFrameThatIsNoLongerWhatItWas() throws IOException {
+    void recoveryFailsIfTheLastFrameChangesBeforeItIsRewritten() throws IOException {
         try (SegmentedLog stopped = open(log)) {
             append(stopped, 20, 1, ENTRY);
         }
@@ -215,7 +215,7 @@ class LogDamageTest {
     }
 
     @Test
-    void refusesZerosBeforeALaterFrameHoweverManyThereAre() throws IOException {
+    void refusesAZeroedRangeOfAnyLengthBeforeALaterFrame() throws IOException {
         SegmentedLog crashed = open(log);
         List<Long> frames = new ArrayList<>();
         for (int index = 1; index <= 60; index++) {
@@ -253,7 +253,7 @@ class LogDamageTest {
         }
     }
 
-    /** Up to seven bytes before a frame mean nothing. */
+    /** Up to seven bytes before a frame are padding. */
     private static boolean isPadding(long offset, long end) {
         int payload = 20 * (ENTRY + LogRecord.HEADER_BYTES);
         long payloadEnd = end - Frame.sizeOf(payload) + Frame.HEADER_BYTES + payload;
@@ -288,7 +288,7 @@ class LogDamageTest {
             copy(log, copy);
             Path file = segmentFiles(copy).get(0);
             flip(file, Segment.HEADER_BYTES + random.nextInt(8000));
-            // A flip in the padding between frames means nothing.
+            // A bit flip in the padding between frames is harmless.
             try (SegmentedLog opened = open(copy)) {
                 assertHolds(opened, 1, 200, 1, ENTRY);
             } catch (LogDamagedException e) {
@@ -304,7 +304,7 @@ class LogDamageTest {
                 append(full, 10L * i, 1, ENTRY);
             }
         }
-        // Its last frame says that there is a next segment.
+        // The last frame of a full segment records that another segment follows.
         copy(log, copy);
         Path first = segmentFiles(copy).get(0);
         byte[] content = Files.readAllBytes(first);
@@ -362,8 +362,8 @@ class LogDamageTest {
     }
 
     @Test
-    void startsWithTheOldestThatIsLeft() throws IOException {
-        // Whether something is missing before it, the snapshot tells.
+    void startsAtTheOldestRemainingSegment() throws IOException {
+        // Only the snapshot can show whether earlier entries are missing.
         try (SegmentedLog full = open(log)) {
             append(full, 100, 1, 400);
         }
@@ -375,7 +375,7 @@ class LogDamageTest {
     }
 
     @Test
-    void refusesAnEmptyDirectoryWhereALogMustBe() throws IOException {
+    void refusesAnEmptyDirectoryWhenALogMustExist() throws IOException {
         assertThatThrownBy(() -> SegmentedLog.open(log, SMALL, true))
                 .isInstanceOf(LogDamagedException.class)
                 .hasMessageContaining("missing");
@@ -383,21 +383,21 @@ class LogDamageTest {
     }
 
     @Test
-    void refusesALogThatIsShorterThanItWasDurable() throws IOException {
+    void refusesALogThatEndsBeforeItsStableMark() throws IOException {
         long end;
         try (SegmentedLog stopped = SegmentedLog.open(log, SMALL_DURABLE, false)) {
             append(stopped, 20, 1, ENTRY);
             end = end(stopped);
             append(stopped, 25, 1, ENTRY);
         }
-        // The whole tail is gone, frame by frame: only the note beside the segments still knows of it.
+        // Erase the tail at a frame boundary, so that only the stable mark reveals the loss.
         overwrite(segmentFiles(log).get(0), end, new byte[(int) (SEGMENT_BYTES - end)]);
         copy = log;
         assertRefused("lost tail", "was durable up to", "entry 25");
     }
 
     @Test
-    void refusesSegmentsOfAnEarlierTime() throws IOException {
+    void refusesAnOlderCopyOfTheSegments() throws IOException {
         try (SegmentedLog stopped = SegmentedLog.open(log, SMALL_DURABLE, false)) {
             append(stopped, 20, 1, ENTRY);
         }
@@ -424,7 +424,7 @@ class LogDamageTest {
     }
 
     @Test
-    void takesNoFrameOfARecycledFilesFormerLife() throws IOException {
+    void ignoresStaleFramesInARecycledFile() throws IOException {
         try (SegmentedLog full = open(log)) {
             for (int i = 1; i <= 60; i++) {
                 append(full, i * 5L, 1, 400);
@@ -435,7 +435,7 @@ class LogDamageTest {
             append(full, 301, 1, 400);
             crash(full, log, copy);
         }
-        // As after a crash: behind the last frame lies what the file held before.
+        // As after a crash, the recycled file's old content follows the last frame.
         try (SegmentedLog opened = open(copy)) {
             assertHolds(opened, 298, 301, 1, 400);
         }
@@ -454,7 +454,7 @@ class LogDamageTest {
             assertThat(full.active().id).isEqualTo(2);
             crash(full, log, copy);
         }
-        // The next segment was prepared, its first frame did not get through.
+        // The next segment was preallocated, but its first frame did not reach the disk.
         Files.copy(
                 segmentFiles(temp.resolve("before")).get(1),
                 segmentFiles(copy).get(1),

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
-/** Logs of small segments, and hands that damage them. */
+/** Helpers that create logs with small segments and corrupt them. */
 final class LogFixture {
 
     static final int SEGMENT_BYTES = 16 << 10;
@@ -58,7 +58,7 @@ final class LogFixture {
         assertThat(log.read(last + 1)).isNull();
     }
 
-    /** What a crash at this moment would leave of {@code log}, which is in {@code from}. */
+    /** Copies the files of {@code log}, which is in {@code from}, as a crash at this moment would leave them. */
     static void crash(SegmentedLog log, Path from, Path to) throws IOException {
         try {
             log.awaitBackground();

@@ -17,7 +17,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 
-/** Any order of changes and restarts: the log holds what a map would. */
+/** Compares the log with a map after random sequences of changes and restarts. */
 class SegmentedLogPropertyTest {
 
     private enum What {
@@ -49,7 +49,7 @@ class SegmentedLogPropertyTest {
     }
 
     @Property(tries = 300)
-    void holdsWhatAMapWould(@ForAll("steps") List<Step> steps) throws IOException {
+    void matchesAMapModel(@ForAll("steps") List<Step> steps) throws IOException {
         Path temp = Files.createTempDirectory("log-property");
         try {
             new Run(temp).all(steps);

@@ -58,7 +58,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void goesOnInANewSegmentWhenOneIsFull() throws IOException {
+    void rollsOverToANewSegmentWhenOneIsFull() throws IOException {
         try (SegmentedLog log = open(dir)) {
             for (int i = 1; i <= 40; i++) {
                 append(log, i * 5L, 3, 400);
@@ -88,7 +88,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void takesAnEntryThatIsLargerThanASegment() throws IOException {
+    void acceptsAnEntryLargerThanASegment() throws IOException {
         try (SegmentedLog log = open(dir)) {
             append(log, 3, 1, 100);
             append(log, 4, 1, 10 * SEGMENT_BYTES);
@@ -103,7 +103,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void takesAnEntryWithoutContent() throws IOException {
+    void acceptsAnEmptyEntry() throws IOException {
         try (SegmentedLog log = open(dir)) {
             append(log, 3, 1, 0);
         }
@@ -113,7 +113,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void dropsOldEntriesAndUsesTheirFilesAgain() throws Exception {
+    void prefixTruncationRecyclesSegmentFiles() throws Exception {
         Set<Object> files;
         try (SegmentedLog log = open(dir)) {
             append(log, 30, 1, 400);
@@ -152,7 +152,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void dropsNewEntriesForGood() throws IOException {
+    void suffixTruncationSurvivesReopening() throws IOException {
         try (SegmentedLog log = open(dir)) {
             append(log, 100, 1, 400);
             log.truncateSuffix(55);
@@ -181,7 +181,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void beginsAnewWhereAResetSays() throws IOException {
+    void resetRestartsTheLogAtTheGivenIndex() throws IOException {
         try (SegmentedLog log = open(dir)) {
             append(log, 100, 1, 400);
             log.reset(1000);
@@ -214,9 +214,9 @@ class SegmentedLogTest {
         }
     }
 
-    /** It may have failed for want of room, and would keep what there was. */
+    /** The disk may be full, and the partial file would hold the remaining space. */
     @Test
-    void leavesNothingOfASegmentThatCannotBeMade() throws Exception {
+    void failedPreallocationLeavesNoFile() throws Exception {
         try (SegmentedLog log = open(dir)) {
             Files.createDirectories(Segment.fileOf(dir, 2).resolve("in the way"));
             append(log, 10, 1, 400);
@@ -225,18 +225,18 @@ class SegmentedLogTest {
         }
     }
 
-    /** A disk that has failed may let nothing be deleted either. */
+    /** On a failed disk, the deletion can fail too. */
     @Test
-    void tellsWhyASegmentCannotBeMadeAlsoWhereItsFileStays() throws IOException {
+    void reportsThePreallocationErrorEvenIfCleanupFails() throws IOException {
         try (SegmentedLog log = open(dir)) {
             Files.createDirectories(dir.resolve("%016x.tmp".formatted(2)).resolve("in the way"));
             assertThatThrownBy(() -> append(log, 40, 1, 400)).hasStackTraceContaining("Is a directory");
         }
     }
 
-    /** They may have all the room that there is. */
+    /** Recycled files may hold the only space left on the disk. */
     @Test
-    void usesDroppedFilesAlsoWhereTheNextSegmentCouldNotBePrepared() throws Exception {
+    void usesRecycledFilesAfterAFailedPreallocation() throws Exception {
         try (SegmentedLog log = open(dir)) {
             append(log, 30, 1, 400);
             append(log, 60, 1, 400);
@@ -252,7 +252,7 @@ class SegmentedLogTest {
             Files.delete(taken.resolve("in the way"));
             Files.delete(taken);
 
-            // One for the next segment, one for that after it.
+            // This uses two recycled files: one for the next segment and one to preallocate its successor.
             append(log, 99, 1, 400);
             log.awaitBackground();
             assertThat(log.active().id).isEqualTo(next);
@@ -267,9 +267,9 @@ class SegmentedLogTest {
         }
     }
 
-    /** Else the log would seem to have lost one from its middle. */
+    /** Otherwise recovery would find a gap between segments. */
     @Test
-    void dropsNoSegmentBeforeThoseAheadOfIt() throws IOException {
+    void dropsSegmentsOldestFirst() throws IOException {
         Path taken = dir.resolve("%016x.free".formatted(1));
         try (SegmentedLog log = open(dir)) {
             append(log, 30, 1, 400);
@@ -286,7 +286,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void readsOnAfterAnInterrupt() throws IOException {
+    void readsSurviveAnInterrupt() throws IOException {
         try (SegmentedLog log = open(dir)) {
             append(log, 100, 1, 400);
             Thread.currentThread().interrupt();
@@ -299,7 +299,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void keepsItsFilesToItself() throws IOException {
+    void filesAreAccessibleOnlyToTheOwner() throws IOException {
         try (SegmentedLog log = open(dir.resolve("log"))) {
             append(log, 50, 1, 400);
         }
@@ -330,7 +330,7 @@ class SegmentedLogTest {
         assertThatThrownBy(() -> append(log, 101, 1, 1)).hasMessageContaining("closed");
     }
 
-    /** Holds up a write between the system's taking it and the disk's. */
+    /** Blocks an append between its write and its fsync. */
     private static final class SlowDisk implements LogObserver {
         final CountDownLatch written = new CountDownLatch(1);
         final CountDownLatch goOn = new CountDownLatch(1);
@@ -352,9 +352,9 @@ class SegmentedLogTest {
         public void synced(long nanos) {}
     }
 
-    /** Else the one who closes would put its last frame where the other's is. */
+    /** Otherwise close would write its final frame at the same offset as the append. */
     @Test
-    void isClosedOnlyWhenWhatIsBeingWrittenIsThere() throws Exception {
+    void closeWaitsForAnInFlightWrite() throws Exception {
         SlowDisk disk = new SlowDisk();
         SegmentedLog log = SegmentedLog.open(dir, new LogOptions(SEGMENT_BYTES, SEGMENT_BYTES, true, disk), false);
         append(log, 5, 1, 100);
@@ -374,7 +374,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void isLeftAsItIsWhenAWriteDoesNotEnd() throws Exception {
+    void closeLeavesTheLogIntactWhenAWriteStalls() throws Exception {
         SlowDisk disk = new SlowDisk();
         SegmentedLog log = SegmentedLog.open(dir, new LogOptions(SEGMENT_BYTES, SEGMENT_BYTES, true, disk), false);
         append(log, 5, 1, 100);
@@ -382,7 +382,7 @@ class SegmentedLogTest {
         CompletableFuture<Void> appended = inBackground(() -> append(log, 6, 1, 100));
         disk.written.await();
 
-        Thread.currentThread().interrupt(); // who closes it does not wait
+        Thread.currentThread().interrupt(); // so that close does not wait
         assertThatThrownBy(log::close).hasMessageContaining("has not ended");
         assertThat(Thread.interrupted()).isTrue();
         disk.goOn.countDown();
@@ -395,7 +395,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void whoWaitsForAnEntryIsToldThatItIsThereOrWillNotBe() throws Exception {
+    void awaitDurableReturnsOnAppendAndFailsOnClose() throws Exception {
         SegmentedLog log = open(dir);
         append(log, 5, 1, 100);
         log.awaitDurable(5, 1);
@@ -409,9 +409,9 @@ class SegmentedLogTest {
         assertThatThrownBy(() -> another.get(10, TimeUnit.SECONDS)).hasMessageContaining("did not get into the log");
     }
 
-    /** It is what a leader without a majority leaves; the next one may agree with the others on an older entry. */
+    /** A deposed leader can leave such an entry, and the next leader may commit one of an older term at that index. */
     @Test
-    void whoWaitsForAnEntryIsNotContentWithANewerOneInItsPlace() throws Exception {
+    void awaitDurableIgnoresAnEntryOfALaterTermAtTheSameIndex() throws Exception {
         try (SegmentedLog log = open(dir)) {
             append(log, 5, 1, 100);
             append(log, 6, 3, 100);
@@ -452,7 +452,7 @@ class SegmentedLogTest {
                         try {
                             return Files.readSymbolicLink(handle);
                         } catch (IOException e) {
-                            return handle; // the handle of this very listing
+                            return handle; // the file descriptor of this directory listing
                         }
                     })
                     .filter(target -> target.startsWith(dir))

@@ -48,7 +48,7 @@ public final class QuorumRounds implements ReadIndexSource {
     @Override
     public void findIndex(LongConsumer found, Consumer<String> failed) {
         if (!nodeStatus.leadership().hasLeader() || nodeStatus.isClosing()) {
-            // Also while this member has been elected and has not applied anything of its term.
+            // This includes a newly elected leader that has not applied an entry of its term.
             failed.accept("no leader");
             return;
         }
@@ -87,7 +87,7 @@ public final class QuorumRounds implements ReadIndexSource {
 
     @Override
     public long appliedIndex() {
-        // jraft counts its own entries too, but later.
+        // jraft's applied index also covers its internal entries, but advances later.
         return Math.max(nodeStatus.applied(), node.appliedIndex());
     }
 

@@ -65,7 +65,7 @@ public final class PeerCallMeter {
         };
     }
 
-    /** Heartbeats to one member; under its own lock. */
+    /** The heartbeat timing of one follower. Guarded by its own monitor. */
     private static final class Pace {
         private long term;
         private boolean answered;

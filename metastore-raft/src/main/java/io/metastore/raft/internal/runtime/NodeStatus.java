@@ -46,7 +46,7 @@ public final class NodeStatus {
         applied = index;
     }
 
-    /** Whether it is closing, or has failed. */
+    /** Whether the node is closing or has failed. */
     public boolean hasStopped() {
         return closing.get() || fatal.hasFailed();
     }

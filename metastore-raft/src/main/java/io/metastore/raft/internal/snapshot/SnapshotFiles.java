@@ -112,7 +112,7 @@ public final class SnapshotFiles {
         return name.matches(prefix + "[0-9]+") ? Long.parseLong(name.substring(prefix.length())) : -1;
     }
 
-    /** Apply thread. */
+    /** Runs on the apply thread. */
     public void save(SnapshotWriter writer, Closure done) {
         long start = System.nanoTime();
         try {
@@ -200,7 +200,7 @@ public final class SnapshotFiles {
         return files;
     }
 
-    /** Returns how long it took. */
+    /** Fsyncs the path and returns the elapsed time. */
     private long force(Path path) throws IOException {
         long start = System.nanoTime();
         if (fsync) {
@@ -245,7 +245,7 @@ public final class SnapshotFiles {
         return AppliedStateSnapshotReader.orSnapshot(newest, machine, fatal);
     }
 
-    /** Apply thread. Where the state is ahead of the snapshot it stays, and the snapshot is only checked. */
+    /** Runs on the apply thread. If the state is ahead of the snapshot, keeps it and only verifies the snapshot. */
     public boolean load(SnapshotReader offered) {
         SnapshotReader reader = offered instanceof AppliedStateSnapshotReader kept ? kept.snapshot() : offered;
         if (reader == null) {

@@ -67,7 +67,7 @@ public final class SnapshotTrigger {
         this.sending = sending;
     }
 
-    /** Apply thread. */
+    /** Runs on the apply thread. */
     public void applied(int moreEntries, long moreBytes) {
         entries += moreEntries;
         bytes += moreBytes;

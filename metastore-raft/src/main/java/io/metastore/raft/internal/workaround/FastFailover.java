@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class FastFailover {
     private static final Logger log = LoggerFactory.getLogger(FastFailover.class);
 
-    /** The first voter waits this fraction of a turn for the others to notice the exit. */
+    /** The first voter waits this fraction of a turn for its peers to notice the leader's exit. */
     private static final int FIRST_DELAY_DIVISOR = 5;
     /** Turns per voter. After these, jraft's randomized timer takes over. */
     private static final int TURNS = 4;

@@ -70,7 +70,7 @@ public final class LeaderAppender {
             try {
                 executor.execute(this::drain);
             } catch (RejectedExecutionException stopped) {
-                drain(); // refuses them all
+                drain(); // rejects all queued proposals
             }
         }
     }

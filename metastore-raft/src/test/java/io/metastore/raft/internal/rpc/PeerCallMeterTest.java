@@ -43,7 +43,7 @@ class PeerCallMeterTest {
     }
 
     @Test
-    void aHeartbeatThatComesAnIntervalTooLateIsTold() {
+    void reportsAHeartbeatMoreThanOneIntervalLate() {
         answered(heartbeat(1));
         now += 2 * INTERVAL;
         answered(heartbeat(1));
@@ -56,7 +56,7 @@ class PeerCallMeterTest {
     }
 
     @Test
-    void nothingIsSaidAfterAnAnswerThatDidNotCome() {
+    void reportsNoLateHeartbeatAfterAMissingResponse() {
         heartbeat(1).complete(null, new IllegalStateException("gone"));
         now += 10 * INTERVAL;
         var unanswered = heartbeat(1);
@@ -68,7 +68,7 @@ class PeerCallMeterTest {
     }
 
     @Test
-    void anotherTermBeginsAnew() {
+    void newTermResetsHeartbeatTiming() {
         answered(heartbeat(1));
         now += 10 * INTERVAL;
         answered(heartbeat(2));
@@ -77,7 +77,7 @@ class PeerCallMeterTest {
     }
 
     @Test
-    void entriesAndProbesAreNoHeartbeats() {
+    void entriesAndProbesDoNotCountAsHeartbeats() {
         answered(heartbeat(1));
         now += 10 * INTERVAL;
         InvokeCallback probe =
@@ -88,7 +88,7 @@ class PeerCallMeterTest {
     }
 
     @Test
-    void aSnapshotIsTimedFromTheCallToItsAnswer() {
+    void timesASnapshotFromRequestToResponse() {
         InvokeCallback sent =
                 meter.calling(7, InstallSnapshotRequest.newBuilder().buildPartial(), jraft);
         now += 5;

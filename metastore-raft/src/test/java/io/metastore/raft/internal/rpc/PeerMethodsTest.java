@@ -20,7 +20,7 @@ class PeerMethodsTest {
     private static final PeerMethods.Method APPEND = PeerMethods.of(AppendEntriesRequest.getDefaultInstance());
 
     @Test
-    void anErrorIsNotTakenForATerm() throws Exception {
+    void errorCodeIsNotParsedAsATerm() throws Exception {
         ErrorResponse error = ErrorResponse.newBuilder()
                 .setErrorCode(1012)
                 .setErrorMsg("Peer id not found")
@@ -34,7 +34,7 @@ class PeerMethodsTest {
     }
 
     @Test
-    void anAnswerStaysAsItIs() throws Exception {
+    void responseSurvivesSerialization() throws Exception {
         AppendEntriesResponse success =
                 AppendEntriesResponse.newBuilder().setTerm(7).setSuccess(true).build();
 
@@ -42,7 +42,7 @@ class PeerMethodsTest {
     }
 
     @Test
-    void aPartOfASnapshotThatChangedOnItsWayIsNotTaken() throws Exception {
+    void rejectsASnapshotChunkCorruptedInTransit() throws Exception {
         PeerMethods.Method getFile = PeerMethods.of(GetFileRequest.getDefaultInstance());
         GetFileResponse part = GetFileResponse.newBuilder()
                 .setEof(true)
@@ -61,7 +61,7 @@ class PeerMethodsTest {
     }
 
     @Test
-    void aCallIsShortIfItIsSmallAndItsMemberUpToDate() {
+    void requestIsShortIfSmallAndTheFollowerIsUpToDate() {
         AppendEntriesRequest.Builder heartbeat =
                 AppendEntriesRequest.newBuilder().setPrevLogIndex(7).setCommittedIndex(7);
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower whose leader is the test. */
+/** Runs one follower, with the test acting as its leader. */
 @Timeout(60)
 @Tag("member")
 class PeerRequestsTest {
@@ -50,7 +50,7 @@ class PeerRequestsTest {
 
     private final InProcessNetwork network = new InProcessNetwork();
     private final PeerTransport.Client leader = network.connect(LEADER);
-    /** Whoever writes the log waits for it. */
+    /** Log writes block on this latch. */
     private volatile CountDownLatch disk = new CountDownLatch(0);
 
     private final RaftObserver slowDisk = (RaftObserver) Proxy.newProxyInstance(
@@ -119,9 +119,9 @@ class PeerRequestsTest {
         return answer;
     }
 
-    /** Else the leader would take the follower for one that does not answer, again and again, for minutes. */
+    /** Otherwise the leader would repeatedly consider the follower unresponsive, for minutes. */
     @Test
-    void answersOnANewConnectionWhateverAnOldOneHasLeft() throws Exception {
+    void respondsOnANewConnectionDespitePendingRequestsOnTheOldOne() throws Exception {
         disk = new CountDownLatch(1);
         CompletableFuture<AppendEntriesResponse> lost = call(entryAfter(0));
         eventually("the entry", () -> follower.lastLogIndex() == 1);
@@ -132,18 +132,18 @@ class PeerRequestsTest {
         assertThat(lost).as("while the disk is busy").isNotDone();
         disk.countDown();
 
-        // Written after the one that was lost, so answered after it.
+        // The follower writes this entry after the one whose response was lost, so it also responds later.
         assertThat(call(entryAfter(1)).get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
     }
 
-    /** Others may have agreed on it before. If this member ended then, its state would be ahead of its log. */
+    /** A quorum may commit the entry first. Applying it then could leave the state ahead of the log after a crash. */
     @Test
-    void appliesAnEntryWhenItsOwnLogHasIt() throws Exception {
+    void appliesAnEntryOnlyOnceItIsDurableLocally() throws Exception {
         disk = new CountDownLatch(1);
         CompletableFuture<AppendEntriesResponse> written = call(entryAfter(0));
         eventually("the entry", () -> follower.lastLogIndex() == 1);
 
-        // A heartbeat: it is answered while the disk is busy.
+        // The follower responds to a heartbeat even while its disk is busy.
         AppendEntriesRequest told = after(1).clearData().setCommittedIndex(1).build();
         for (int i = 0; i < 20; i++) {
             assertThat(call(told).get(20, TimeUnit.SECONDS).getSuccess()).isTrue();

@@ -33,12 +33,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Calls of a leader. The test answers them, on its own thread. */
+/** Sends a leader's RPCs. The test responds to them on its own thread. */
 @Timeout(30)
 class TransportRpcClientTest {
 
     static {
-        // As a member does: jraft reads them once in a JVM, and other tests come after this one.
+        // Initialize as a member does: jraft reads its global settings once per JVM, and other tests run later.
         JraftGlobals.initialize();
         JraftSignal.leaveAlone();
     }
@@ -50,10 +50,10 @@ class TransportRpcClientTest {
 
     private final Queue<PeerTransport.Reply> calls = new ArrayDeque<>();
 
-    /** Of those that were not made as other calls are. */
+    /** The number of RPCs sent through the ordered path for log entries. */
     private int callsWithEntries;
 
-    /** What jraft is told on another thread. */
+    /** The jraft callbacks that were handed to another thread. */
     private final Queue<Runnable> handedOver = new ArrayDeque<>();
 
     private final List<Object> told = new ArrayList<>();
@@ -124,7 +124,7 @@ class TransportRpcClientTest {
         public void close() {}
     }
 
-    /** Has the follower told that entries up to {@code committed} are agreed on, where it has all up to the fifth. */
+    /** Sends a heartbeat with commit index {@code committed} to a follower whose last index is 5. */
     private PeerTransport.Reply call(boolean ownThreads, long committed) {
         return call(ownThreads, after(5, committed).build());
     }
@@ -177,7 +177,7 @@ class TransportRpcClientTest {
     }
 
     @Test
-    void whatMayTakeLongIsLeftToAnotherThread() {
+    void callbacksThatMayBlockRunOnAnotherThread() {
         call(true, 5).answered(NO);
         call(true, 5).answered(new byte[] {1});
         call(true, 5).failed(new ConnectException("away"));
@@ -190,7 +190,7 @@ class TransportRpcClientTest {
         assertThat(told).hasSize(5);
     }
 
-    /** On a slow network it takes long until entries have arrived, and the leader has lost its lead by then. */
+    /** On a slow network, a heartbeat queued after entries would arrive too late to keep leadership. */
     @Test
     void heartbeatsAndReadsDoNotWaitForEntries() {
         call(true, 5);
@@ -198,7 +198,7 @@ class TransportRpcClientTest {
         assertThat(callsWithEntries).isZero();
 
         call(true, after(5, 5).addEntries(EntryMeta.getDefaultInstance()).buildPartial());
-        call(true, after(5, 5).setData(ByteString.EMPTY).build()); // looks which entries the other has
+        call(true, after(5, 5).setData(ByteString.EMPTY).build()); // a probe
         call(true, TimeoutNowRequest.getDefaultInstance());
         assertThat(callsWithEntries).isEqualTo(3);
     }

@@ -53,7 +53,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void aMemberDoesNotStartWithOtherVotersThanItsSnapshotWasTakenWith() throws Exception {
+    void refusesToStartIfTheSnapshotsVotersWereAltered() throws Exception {
         RaftConfig config = RaftConfig.of("snapshot", 0xabc1, List.of(0xabc1L), temp.resolve("member"))
                 .withSegmentBytes(1 << 20);
         try (RaftNode node = RaftNode.start(config, new CounterMachine(), (what, cause) -> {})) {
@@ -85,7 +85,7 @@ class SnapshotFilesTest {
             SnapshotManifest first = SnapshotManifest.read(newest());
             assertThat(first.files()).containsOnlyKeys("state/table", "state/parts/counter", "state/empty");
 
-            // The device changes a byte behind everybody's back: the checksum still is that of what was meant.
+            // Simulate silent disk corruption. The checksum must still describe the original content.
             Files.writeString(machine.table, "unchanginG");
             add(node);
             node.snapshotNow().get(10, TimeUnit.SECONDS);
@@ -102,7 +102,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void manifestHoldsWhatWasWritten() throws Exception {
+    void manifestRoundTrips() throws Exception {
         SnapshotManifest written = new SnapshotManifest(
                 1234,
                 7,
@@ -113,9 +113,9 @@ class SnapshotFilesTest {
         assertThat(SnapshotManifest.read(temp)).isEqualTo(written);
     }
 
-    /** It comes from another member, and says where files are written. */
+    /** A manifest comes from a peer and determines where files are written. */
     @Test
-    void aManifestLeadsToNoPlaceOutsideOfItsSnapshot() {
+    void manifestCannotNamePathsOutsideItsSnapshot() {
         for (String name : List.of("../vote", "state/../../vote", "/vote")) {
             Map<String, SnapshotManifest.Content> files = Map.of(name, new SnapshotManifest.Content(0, 0));
             assertThatThrownBy(() -> new SnapshotManifest(1, 1, files))

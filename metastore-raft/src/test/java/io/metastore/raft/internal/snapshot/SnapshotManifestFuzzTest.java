@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A manifest comes from another member. Whatever it holds, it is refused or names files inside of its snapshot only. */
+/** A manifest comes from a peer. Every input must be rejected or name only files inside its snapshot. */
 class SnapshotManifestFuzzTest {
 
     private static final Path SNAPSHOT = Path.of("/data/snapshot");
@@ -48,7 +48,7 @@ class SnapshotManifestFuzzTest {
                 .allMatch(name -> SNAPSHOT.resolve(name).normalize().startsWith(SNAPSHOT));
     }
 
-    /** No search would find the checksum, and so nothing behind its check. */
+    /** Adds a valid checksum. The fuzzer would never find one, and so never reach the code after the check. */
     private static byte[] sealed(byte[] body) {
         CRC32C crc = new CRC32C();
         crc.update(body);

@@ -11,14 +11,14 @@ class SnapshotRateLimiterTest {
 
     private static final long MIB = 1 << 20;
 
-    private long now = Long.MAX_VALUE - TimeUnit.SECONDS.toNanos(2); // the clock may pass its end
+    private long now = Long.MAX_VALUE - TimeUnit.SECONDS.toNanos(2); // the clock may overflow
 
     private long waitMillis(SnapshotRateLimiter pace, long bytes) {
         return TimeUnit.NANOSECONDS.toMillis(pace.reserve(bytes));
     }
 
     @Test
-    void chunksFollowEachOtherAtTheRate() {
+    void pacesChunksAtTheConfiguredRate() {
         SnapshotRateLimiter pace = new SnapshotRateLimiter(4 * MIB, () -> now);
 
         assertThat(waitMillis(pace, 4 * MIB)).isZero();
@@ -31,7 +31,7 @@ class SnapshotRateLimiterTest {
     }
 
     @Test
-    void whatWasNotSentIsNotMadeUpFor() {
+    void idleTimeDoesNotAllowABurst() {
         SnapshotRateLimiter pace = new SnapshotRateLimiter(MIB, () -> now);
         assertThat(waitMillis(pace, MIB)).isZero();
         now += TimeUnit.SECONDS.toNanos(100);
@@ -49,7 +49,7 @@ class SnapshotRateLimiterTest {
     }
 
     @Test
-    void aMemberIsBeingSentASnapshotUntilAMomentAfterTheLastChunk() {
+    void reportsSendingUntilShortlyAfterTheLastChunk() {
         SnapshotRateLimiter pace = new SnapshotRateLimiter(0, () -> now);
         assertThat(pace.isSending()).isFalse();
         pace.reserve(1);
@@ -60,7 +60,7 @@ class SnapshotRateLimiterTest {
     }
 
     @Test
-    void theRowIsBounded() {
+    void queueIsBounded() {
         SnapshotRateLimiter pace = new SnapshotRateLimiter(MIB, () -> now);
         for (int seconds = 0; seconds <= 5; seconds++) {
             assertThat(waitMillis(pace, MIB)).isEqualTo(1000L * seconds);

@@ -23,7 +23,7 @@ class SnapshotTriggerTest {
             () -> sending);
 
     @Test
-    void aSnapshotIsTakenForEntriesOrBytes() {
+    void triggersOnEntryCountOrBytes() {
         trigger.applied(9, 999);
         assertThat(taken).isZero();
         trigger.applied(1, 0);
@@ -33,7 +33,7 @@ class SnapshotTriggerTest {
     }
 
     @Test
-    void noneIsTakenWhileAMemberGetsOneUntilTheLogIsFarTooLong() {
+    void postponesSnapshotsDuringATransferUpToTheOverrunLimit() {
         sending = true;
         trigger.applied(159, 15_999);
         assertThat(taken).isZero();
@@ -42,7 +42,7 @@ class SnapshotTriggerTest {
     }
 
     @Test
-    void whatWasPutOffIsTakenWhenTheMemberHasIt() {
+    void takesAPostponedSnapshotAfterTheTransfer() {
         sending = true;
         trigger.applied(20, 0);
         sending = false;
@@ -51,7 +51,7 @@ class SnapshotTriggerTest {
     }
 
     @Test
-    void whatWasAppliedBeforeTheStartCountsWithTheFirstNewEntry() {
+    void countsEntriesAppliedBeforeARestart() {
         SnapshotTrigger restarted = new SnapshotTrigger(Runnable::run, done -> taken++, 10, 1000, () -> false, 9, 0);
         restarted.applied(0, 0);
         assertThat(taken).isZero();

@@ -13,9 +13,9 @@ class DirectoriesTest {
     @TempDir
     Path parent;
 
-    /** A vote, a segment or a snapshot may have got its name a moment before its process was killed. */
+    /** The previous process may have been killed just after renaming a vote file, a segment or a snapshot. */
     @Test
-    void whatAStartFindsIsBroughtToTheDevice() throws Exception {
+    void fsyncsExistingDirectoriesAtStart() throws Exception {
         Path dir = parent.resolve("raft");
         Directories.create(dir);
         List<Path> forced = new ArrayList<>();

@@ -79,7 +79,7 @@ class JraftLogStorageTest {
     }
 
     @Test
-    void givesBackWhatItWasGiven() throws Exception {
+    void readsBackAppendedEntries() throws Exception {
         List<LogEntry> entries = List.of(
                 configuration(1, List.of(SELF), List.of()),
                 data(2, 100),
@@ -107,7 +107,7 @@ class JraftLogStorageTest {
     }
 
     @Test
-    void knowsWhetherItsMemberIsAlone() throws Exception {
+    void tracksWhetherTheMemberIsTheSoleVoter() throws Exception {
         assertThat(storage.isSoleVoter()).isFalse();
         storage.appendEntries(List.of(configuration(1, List.of(SELF), List.of())));
         assertThat(storage.isSoleVoter()).isTrue();
@@ -126,7 +126,7 @@ class JraftLogStorageTest {
     }
 
     @Test
-    void knowsWhoHasASayUntilTheNextConfigurationIsAgreedOn() throws Exception {
+    void removedVoterIsInUseUntilTheNextConfigurationIsCommitted() throws Exception {
         storage.appendEntries(List.of(configuration(1, List.of(SELF, OTHER), List.of())));
         storage.appendEntries(List.of(configuration(2, List.of(SELF), List.of(SELF, OTHER))));
         assertThat(storage.isInUse(OTHER, 2)).as("until the change is over").isTrue();
@@ -149,7 +149,7 @@ class JraftLogStorageTest {
     }
 
     @Test
-    void forgetsAConfigurationThatAnotherLeaderDoesNotHave() {
+    void suffixTruncationRevertsTheConfiguration() {
         storage.appendEntries(List.of(configuration(1, List.of(SELF, OTHER), List.of()), data(2, 10)));
         storage.appendEntries(List.of(configuration(3, List.of(SELF), List.of())));
         assertThat(storage.isInUse(OTHER, 3)).isFalse();
@@ -171,7 +171,7 @@ class JraftLogStorageTest {
     @Test
     void reportsAReadThatFailed() throws Exception {
         storage.appendEntries(List.of(data(1, 10)));
-        storage = new JraftLogStorage(log, SELF, fatal); // which remembers nothing
+        storage = new JraftLogStorage(log, SELF, fatal); // starts with an empty cache
         log.close();
         LogEntry unreadable = storage.getEntry(1);
         assertThat(unreadable.getId()).isEqualTo(new LogId(1, 3));
@@ -179,9 +179,9 @@ class JraftLogStorageTest {
         assertThat(failures).hasSize(1);
     }
 
-    /** An entry that was replaced must not come back: a member would send it, or take its term for that of the log. */
+    /** The cache must not return an overwritten entry: the member would replicate it or use its stale term. */
     @Test
-    void whatWasCutOffIsNotRemembered() {
+    void truncationEvictsCachedEntries() {
         LogEntry second = data(2, 10);
         storage.appendEntries(List.of(data(1, 10), second, data(3, 10)));
         assertThat(storage.getEntry(2)).as("read from memory").isSameAs(second);
@@ -201,7 +201,7 @@ class JraftLogStorageTest {
     }
 
     @Test
-    void aMemberThatIsAloneRemembersNothing() {
+    void soleVoterCachesNoEntries() {
         storage.appendEntries(List.of(configuration(1, List.of(SELF, OTHER), List.of()), data(2, 10)));
         LogEntry third = data(3, 10);
         storage.appendEntries(List.of(third, configuration(4, List.of(SELF), List.of())));

@@ -23,7 +23,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void keepsAsManyAsThereIsRoomFor() {
+    void keepsEntriesUpToItsCapacity() {
         for (long index = 1; index <= 1000; index++) {
             add(index, 10);
         }
@@ -36,7 +36,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void keepsTheNewestHoweverLarge() {
+    void keepsTheLatestEntryRegardlessOfSize() {
         LogEntry small = add(1, 10);
         assertThat(recent.get(1)).isSameAs(small);
 
@@ -50,7 +50,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void beginsAnewWhereEntriesDoNotFollowEachOther() {
+    void nonConsecutiveEntryClearsTheCache() {
         add(1, 10);
         add(2, 10);
         add(7, 10);
@@ -63,7 +63,7 @@ class RecentEntriesTest {
     }
 
     @Test
-    void whatIsCutOffIsGone() {
+    void truncationEvictsEntries() {
         for (long index = 1; index <= 5; index++) {
             add(index, 10);
         }

@@ -31,7 +31,7 @@ class VoteTest {
     }
 
     @Test
-    void isRememberedAcrossRestarts() {
+    void voteSurvivesRestarts() {
         VoteStorage fresh = open();
         assertThat(fresh.getTerm()).isZero();
         assertThat(fresh.getVotedFor().isEmpty()).isTrue();
@@ -46,9 +46,9 @@ class VoteTest {
         assertThat(open().getTerm()).isEqualTo(8);
     }
 
-    /** On a full disk there is no other. */
+    /** On a full disk, only the preallocated space is available. */
     @Test
-    void isWrittenWhereRoomWasTakenForIt() throws Exception {
+    void voteIsWrittenToThePreallocatedFile() throws Exception {
         VoteStorage storage = open();
         for (int term = 7; term < 10; term++) {
             assertThat(dir.resolve("vote.tmp")).isNotEmptyFile();
@@ -67,7 +67,7 @@ class VoteTest {
     }
 
     @Test
-    void isNotGivenWhenItCannotBeKept() throws Exception {
+    void voteFailsIfItCannotBePersisted() throws Exception {
         VoteStorage storage = open();
         storage.setTermAndVotedFor(7, new PeerId("host", 2380));
         Files.delete(dir.resolve("vote.tmp"));

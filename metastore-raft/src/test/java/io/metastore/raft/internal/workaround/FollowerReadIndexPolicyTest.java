@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads at followers, when the leader's heartbeats have just begun to get lost: jraft's lease would still let all of them pass. */
+/**
+ * Tests follower reads just after the leader's heartbeats start being dropped, when jraft's leader lease would still
+ * allow every read.
+ */
 @Timeout(90)
 @Tag("member")
 class FollowerReadIndexPolicyTest {
@@ -81,7 +84,7 @@ class FollowerReadIndexPolicyTest {
     }
 
     @Test
-    void ofThreeAFollowerAndItsLeaderNeedNobodyElse() throws Exception {
+    void leaderAndFollowerAreAQuorumOfThreeVoters() throws Exception {
         start(3);
         heartbeatsAreLost = true;
 
@@ -103,7 +106,7 @@ class FollowerReadIndexPolicyTest {
     }
 
     @Test
-    void ofFourTheyAreNoMajority() throws Exception {
+    void leaderAndFollowerAreNotAQuorumOfFourVoters() throws Exception {
         start(4);
         heartbeatsAreLost = true;
 
@@ -111,7 +114,7 @@ class FollowerReadIndexPolicyTest {
     }
 
     @Test
-    void aLearnerIsNoPartOfAMajority() throws Exception {
+    void learnerDoesNotCountTowardsTheQuorum() throws Exception {
         start(3);
         Set<Long> voters = Set.of(leader, third());
         group.node(leader).changeMembers(new RaftMembers(voters, Set.of())).get();
@@ -125,9 +128,9 @@ class FollowerReadIndexPolicyTest {
         assertThat(questions).hasPositiveValue();
     }
 
-    /** All rests on this: the leader is not told the follower's term. */
+    /** Safety depends on this, because a ReadIndex request does not carry the follower's term. */
     @Test
-    void whoHasVotedForASuccessorDoesNotAskTheOldLeader() throws Exception {
+    void followerThatVotedInALaterTermSendsNoReadIndexToTheOldLeader() throws Exception {
         start(3);
         long term = group.node(leader).leadership().term();
         applyGoesOn.put(follower, new CompletableFuture<>());

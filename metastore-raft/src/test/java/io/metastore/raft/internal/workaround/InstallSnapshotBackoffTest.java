@@ -34,7 +34,7 @@ class InstallSnapshotBackoffTest {
     }
 
     @Test
-    void aMemberThatTakesNoneIsSentTheNextLaterAndLater() {
+    void backsOffExponentiallyAfterRepeatedRejections() {
         assertThat(InstallSnapshotBackoff.pauseMillis(1)).isZero();
         assertThat(InstallSnapshotBackoff.pauseMillis(2)).isEqualTo(200);
         assertThat(InstallSnapshotBackoff.pauseMillis(5)).isEqualTo(1600);
@@ -50,7 +50,7 @@ class InstallSnapshotBackoffTest {
     }
 
     @Test
-    void oneThatDoesNotAnswerIsNotWaitedFor() {
+    void missingResponseCausesNoBackoff() {
         for (int i = 0; i < 10; i++) {
             answers.answered(2, null, () -> told++);
         }
@@ -59,7 +59,7 @@ class InstallSnapshotBackoffTest {
     }
 
     @Test
-    void damageIsTold() {
+    void reportsACorruptSnapshot() {
         answers.answered(2, answer(false, InstallSnapshotBackoff.CORRUPT.getNumber()), () -> {});
         assertThat(damaged).isEqualTo(1);
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderLatch extends Recipe {
     private static final long FAILED_LISTENER_PAUSE_MILLIS = 1000;
 
-    /** Receives the two calls in alternation. They should start and stop the leader's work, and not do it. */
+    /** Receives the two calls in alternation. They should only start and stop the leader's work, not run it. */
     public interface Listener {
         /** If this throws, the latch resigns and campaigns again. Closing the leadership has the same effect. */
         void onElected(Leadership leadership);

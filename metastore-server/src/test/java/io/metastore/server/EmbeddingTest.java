@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a program that embeds members is promised. */
+/** Tests the guarantees for applications that embed members. */
 @Timeout(120)
 @Tag("member")
 class EmbeddingTest {
@@ -91,7 +91,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void severalMembersOfOneJvmDoNotMeet() throws Exception {
+    void membersInOneJvmAreIsolated() throws Exception {
         List<MetaStoreServer> servers = new ArrayList<>();
         try {
             for (int i = 0; i < 3; i++) {
@@ -110,9 +110,9 @@ class EmbeddingTest {
         }
     }
 
-    /** As in etcd; operators change them, or leave them out. */
+    /** As in etcd: operators change or omit these flags on later starts. */
     @Test
-    void whatIsSaidOfTheClusterCountsForANewMemberOnly() throws Exception {
+    void initialClusterFlagsApplyOnlyToANewMember() throws Exception {
         String other = "other=http://localhost:1";
         assertThatThrownBy(() -> builder("n", StorageEngine.ROCKSDB)
                         .option(Flag.INITIAL_CLUSTER, other)
@@ -134,7 +134,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void theClusterTellsThePortThatWasFree() throws Exception {
+    void clusterReportsTheEphemeralPort() throws Exception {
         for (int start = 0; start < 2; start++) {
             try (MetaStoreServer server =
                     builder("free", StorageEngine.ROCKSDB).build().start()) {
@@ -151,7 +151,7 @@ class EmbeddingTest {
 
     @Test
     void nothingIsLeftAfterClose() throws Exception {
-        // The libraries' own threads and files, which are made once and stay, are there after a first member.
+        // The first member creates the libraries' permanent threads and files.
         runAndClose("first");
         Set<String> threads = threads();
         Set<Path> files = openFiles();
@@ -182,7 +182,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void whatStillRunsAtAStopIsUnavailableNotCancelled() throws Exception {
+    void callsInFlightAtShutdownFailAsUnavailableNotCancelled() throws Exception {
         MetaStoreServer server = builder("n", StorageEngine.MEMORY).build().start();
         ManagedChannel channel = NettyChannelBuilder.forTarget(
                         server.clientEndpoints().get(0))
@@ -222,9 +222,9 @@ class EmbeddingTest {
         }
     }
 
-    /** On a thread that the member needs for the answer he would wait for ever. */
+    /** The callback would deadlock if it ran on a thread that the member needs for the response. */
     @Test
-    void whoIsToldOfAnEventMayWriteAndWaitForTheAnswer() throws Exception {
+    void watchCallbackCanMakeABlockingWrite() throws Exception {
         try (MetaStoreServer server = builder("n", StorageEngine.MEMORY).build().start()) {
             ManagedChannel channel = server.channel();
             CompletableFuture<Long> written = new CompletableFuture<>();
@@ -271,18 +271,17 @@ class EmbeddingTest {
     private static Set<String> threads() {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(Thread::isAlive)
-                // Netty's one, which ends by itself a second after its last task, and is made anew for the next.
+                // Netty's thread exits a second after its last task and is recreated for the next.
                 .filter(thread -> !thread.getName().startsWith("globalEventExecutor"))
-                // gRPC's, which end a second after the last channel of the process.
+                // gRPC's threads exit a second after the last channel of the process closes.
                 .filter(thread -> !thread.getName().startsWith("grpc-default-executor"))
-                // jraft's, shared by all members; there are as many as had something to do at once, until a minute
-                // later.
+                // All members share this jraft pool. It grows with concurrency and keeps idle threads for a minute.
                 .filter(thread -> !thread.getName().startsWith("JRaft-Group-Default-Executor"))
                 .map(thread -> thread.getName() + "#" + thread.getId())
                 .collect(Collectors.toSet());
     }
 
-    /** Files below our directory that this process holds open: a native handle that is left holds some. */
+    /** Returns the open files under the test directory, which reveal leaked native handles. */
     private Set<Path> openFiles() throws Exception {
         Path descriptors = Path.of("/proc/self/fd");
         assumeThat(descriptors).as("open files are listed in /proc").isDirectory();
@@ -301,7 +300,7 @@ class EmbeddingTest {
 
     /** The peer port is bound after the engine is open, threads have started and the client port is reserved. */
     @Test
-    void aStartThatFailsLeavesNothing() throws Exception {
+    void failedStartLeaksNothing() throws Exception {
         runAndClose("first");
         Set<Path> files = openFiles();
         Set<String> threads = threads();
@@ -343,9 +342,9 @@ class EmbeddingTest {
         }
     }
 
-    /** As where a native library cannot be loaded. */
+    /** An Error occurs, for example, if a native library cannot be loaded. */
     @Test
-    void aStartThatEndsWithAnErrorLeavesTheDirectoryToTheNext() throws Exception {
+    void startThatThrowsAnErrorReleasesTheDataDirectory() throws Exception {
         String data = directory.resolve("n").toString();
         ServerConfig config = ServerConfig.from(Options.of(Map.of(
                 Flag.DATA_DIR, data,
@@ -386,9 +385,9 @@ class EmbeddingTest {
         }
     }
 
-    /** Where nobody says which cluster it is, each server that is built has ids of its own until it has a log. */
+    /** Without a configured cluster, each newly built server gets new IDs until it has a Raft log. */
     @Test
-    void aStartThatFailedIsRepeatedWithOtherSettings() throws Exception {
+    void failedStartCanBeRetriedWithOtherSettings() throws Exception {
         failBeforeThereIsALog();
 
         try (MetaStoreServer server =
@@ -397,9 +396,9 @@ class EmbeddingTest {
         }
     }
 
-    /** There is a log a moment before the first election, and only after that does it say who has a vote. */
+    /** The Raft log is created just before the first election, but records the voters only after it. */
     @Test
-    void aStartThatWasKilledBeforeItsLogHeldAnythingIsRepeated() throws Exception {
+    void startKilledWithAnEmptyLogCanBeRetried() throws Exception {
         failBeforeThereIsALog();
         Files.createDirectories(directory.resolve("n/member/raft/log"));
 
@@ -411,9 +410,9 @@ class EmbeddingTest {
         }
     }
 
-    /** As in etcd: there is nothing yet of which a new cluster could be made. */
+    /** As in etcd: there is no data yet to force a new cluster from. */
     @Test
-    void aStartThatFailedIsRepeatedWithForceNewCluster() throws Exception {
+    void failedStartCanBeRetriedWithForceNewCluster() throws Exception {
         failBeforeThereIsALog();
 
         try (MetaStoreServer server = builder("n", StorageEngine.ROCKSDB)
@@ -424,9 +423,9 @@ class EmbeddingTest {
         }
     }
 
-    /** A supervisor starts it again with the flags that it had. */
+    /** A supervisor restarts the member with the same flags. */
     @Test
-    void aStartWithForceNewClusterThatWasKilledIsRepeated() throws Exception {
+    void killedStartWithForceNewClusterCanBeRetried() throws Exception {
         failBeforeThereIsALog();
         Files.createDirectories(directory.resolve("n/member/raft/log"));
 
@@ -449,9 +448,9 @@ class EmbeddingTest {
         assertThat(directory.resolve("n/member/identity")).exists();
     }
 
-    /** From a disk that was not mounted, say. */
+    /** For example, the disk with the log was not mounted. */
     @Test
-    void aMemberWhoseLogComesBackIsStillItself() throws Exception {
+    void memberKeepsItsIdentityWhenItsLogReappears() throws Exception {
         try (MetaStoreServer founder =
                 builder("n", StorageEngine.ROCKSDB).build().start()) {
             put(founder, "k", "v");
@@ -471,7 +470,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void whatIsWrongWithTheSettingsIsToldWhenTheyAreBuilt() {
+    void buildReportsInvalidSettings() {
         assertThatThrownBy(() -> builder("n", StorageEngine.MEMORY)
                         .option(Flag.MAX_TXN_OPS, "0")
                         .build())
@@ -488,12 +487,12 @@ class EmbeddingTest {
     }
 
     @Test
-    void aMemberThatWaitsForTheOthersCanBeClosed() throws Exception {
+    void memberWaitingForPeersCanBeClosed() throws Exception {
         assertStartEndsWith(MetaStoreServer::close);
     }
 
     @Test
-    void aMemberThatFailsWaitsForTheOthersNoLonger() throws Exception {
+    void failedMemberStopsWaitingForPeers() throws Exception {
         assertStartEndsWith(server -> server.failed("a thread died", new IllegalStateException("broken")));
     }
 

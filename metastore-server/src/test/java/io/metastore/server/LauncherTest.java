@@ -17,14 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code bin/metastore} and its like, with a java that only says how it was called. */
+/** Tests {@code bin/metastore} and related scripts with a fake java that prints how it was called. */
 @Timeout(60)
 class LauncherTest {
     @TempDir
     Path directory;
 
     @Test
-    void theProgramIsFoundBehindLinks() throws Exception {
+    void findsTheProgramThroughSymlinks() throws Exception {
         Path home = directory.toRealPath().resolve("metastore-1");
         Path bin = Files.createDirectories(home.resolve("bin"));
         Files.copy(Path.of("src/main/dist/bin/metastore"), bin.resolve("metastore"));
@@ -43,7 +43,7 @@ class LauncherTest {
     }
 
     @Test
-    void theProgramIsFoundWhereCdLooksElsewhere() throws Exception {
+    void findsTheProgramWhenCdpathIsSet() throws Exception {
         Path home = directory.toRealPath();
         Path launcher = Files.createDirectories(home.resolve("bin")).resolve("metastore");
         Files.copy(Path.of("src/main/dist/bin/metastore"), launcher);
@@ -56,9 +56,9 @@ class LauncherTest {
         assertThat(outputOf(command)).contains("-Djava.library.path=" + home + "/lib/native:");
     }
 
-    /** The JVM takes the last of two. */
+    /** The JVM uses the last occurrence of an option. */
     @Test
-    void theOperatorsOptionsComeBehindAllOthers() throws Exception {
+    void operatorsOptionsComeLast() throws Exception {
         Path launcher = Files.createDirectories(directory.resolve("bin")).resolve("metastore");
         Files.copy(Path.of("src/main/dist/bin/metastore"), launcher);
         Path java = java(Files.createDirectories(directory.resolve("jdk/bin")).resolve("java"));
@@ -69,9 +69,9 @@ class LauncherTest {
                 .endsWith(" -XX:-UseCompactObjectHeaders io.metastore.server.Main --name=a\n");
     }
 
-    /** As with systemd's {@code MemoryMax}, or in a container. */
+    /** Such limits come from systemd's {@code MemoryMax} or from a container. */
     @Test
-    void theHeapIsMadeForTheControlGroupThatAllowsLeast() throws Exception {
+    void heapIsSizedForTheLowestCgroupLimit() throws Exception {
         Path launcher = launcherOfAnotherMachine();
         Path java = java(directory.resolve("java"));
 
@@ -176,7 +176,7 @@ class LauncherTest {
     }
 
     @Test
-    void theNewestJavaIsTakenAndNoneThatIsTooOld() throws Exception {
+    void choosesTheNewestJavaAndRejectsOldVersions() throws Exception {
         Path launcher = launcherOfAnotherMachine();
         Path old = jdk("usr/lib/jvm/jdk-11", "11.0.2");
         Path onPath = Files.createDirectories(directory.resolve("path")).resolve("java");
@@ -193,9 +193,9 @@ class LauncherTest {
         assertThat(outputOf(command)).contains(" -XX:+UseCompactObjectHeaders ");
     }
 
-    /** Else RocksDB's library starts three programs at each start to find out. */
+    /** Otherwise RocksDB spawns three processes at each start to detect musl. */
     @Test
-    void theEngineIsToldWhereThereIsNoMusl() throws Exception {
+    void passesTheAbsenceOfMuslToRocksDb() throws Exception {
         String text = Files.readString(Path.of("src/main/dist/bin/metastore"));
         Path launcher = write("bin/metastore", text.replace("/lib/ld-musl-", directory + "/lib/ld-musl-"));
         Path java = java(directory.resolve("java"));
@@ -207,7 +207,7 @@ class LauncherTest {
         assertThat(run(java, launcher, "")).isEqualTo("musl: perhaps\n");
     }
 
-    /** The manual of Kubernetes has an option before the command. */
+    /** The Kubernetes documentation puts an option before the subcommand. */
     @Test
     void scriptsFindEtcdsToolForSnapshots() throws Exception {
         Path tool = Files.createDirectories(directory.resolve("bin")).resolve("etcdutl");
@@ -231,7 +231,7 @@ class LauncherTest {
         return java(Files.createDirectories(directory.resolve(home + "/bin")).resolve("java"));
     }
 
-    /** The launcher, made to look below our directory for what differs between machines. */
+    /** Returns a launcher that reads machine-specific files from the test directory. */
     private Path launcherOfAnotherMachine() throws IOException {
         String launcher = Files.readString(Path.of("src/main/dist/bin/metastore"));
         return write("bin/metastore", launcher.replaceAll("/(proc|sys/fs|usr/lib/jvm|opt)/", directory + "/$1/"));

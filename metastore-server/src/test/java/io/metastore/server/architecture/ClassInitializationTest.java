@@ -20,8 +20,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Two threads that each begin to initialize one of two classes that need each other wait for ever, and no lock shows it (JLS
- * 12.4.2). A member then stays up and applies nothing. It takes first requests at just the wrong moment, which few runs have.
+ * Detects class initialization cycles. Two threads that initialize mutually dependent classes deadlock with no visible
+ * lock (JLS 12.4.2), and the member stays up but applies nothing. This depends on the timing of the first requests, so
+ * few runs hit it.
  */
 @AnalyzeClasses(
         packages = {"io.metastore.raft", "io.metastore.storage", "io.metastore.server"},
@@ -39,7 +40,9 @@ class ClassInitializationTest {
         assertThat(inCycles).isEmpty();
     }
 
-    /** What is initialized before the class, or by its initializer. Calls are followed to the method that they name. */
+    /**
+     * Returns the classes initialized before this one or by its initializer. Calls resolve to their declared target.
+     */
     private static Set<JavaClass> neededBy(JavaClass type) {
         Set<JavaClass> needed = new HashSet<>();
         if (!type.isInterface()) {
@@ -59,7 +62,7 @@ class ClassInitializationTest {
                     .filter(field -> field.getModifiers().contains(STATIC))
                     .ifPresent(field -> needed.add(field.getOwner())));
         }
-        // No other thread can begin with a class that has no name.
+        // No other thread can enter the cycle through an anonymous class.
         needed.removeIf(other -> other.equals(type) || other.isAnonymousClass() || !isOurs(other));
         return needed;
     }

@@ -42,14 +42,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of lines when their disk does not take them. */
+/** Tests the audit log when its disk blocks or fails. */
 @Timeout(60)
 class AuditLogTest {
-    /** Of a member under full load. */
+    /** The audit lines per second of a member under full load. */
     private static final int LINES_OF_A_SECOND = 200_000;
 
     private static final int MORE_THAN_FIT = 3 * LINES_OF_A_SECOND / 2;
-    /** With it a call takes what one takes with an address, and a key of usual length. */
+    /** Makes a record as large as one with a client address and a typical key. */
     private static final String LONG_KEY = "k".repeat(30);
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -85,7 +85,7 @@ class AuditLogTest {
                 .end(Status.Code.OK);
     }
 
-    /** Takes nothing until it is told to. */
+    /** Blocks writes until the test releases it. */
     private static final class BlockedDisk extends OutputStream {
         private final CountDownLatch reached = new CountDownLatch(1);
         private final CountDownLatch free = new CountDownLatch(1);
@@ -117,7 +117,7 @@ class AuditLogTest {
     }
 
     @Test
-    void aDiskThatBlocksLosesLinesAndHoldsUpNobody() throws Exception {
+    void blockedDiskDropsLinesWithoutBlockingCallers() throws Exception {
         BlockedDisk disk = new BlockedDisk();
         try (AuditLog log = log(() -> disk)) {
             put(log, "first");
@@ -137,7 +137,7 @@ class AuditLogTest {
     }
 
     @Test
-    void noRequestIsHeldForItsLine() throws Exception {
+    void pendingLineDoesNotRetainItsRequest() throws Exception {
         BlockedDisk disk = new BlockedDisk();
         try (AuditLog log = log(() -> disk)) {
             put(log, "first");
@@ -161,7 +161,7 @@ class AuditLogTest {
     }
 
     @Test
-    void longLinesAreNotHeldWithoutABound() throws Exception {
+    void memoryForLongLinesIsBounded() throws Exception {
         ByteString key = ByteString.copyFrom(new byte[RequestDetail.MAX_KEY_BYTES]);
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = 0; i < RequestDetail.MAX_RANGES; i++) {
@@ -191,9 +191,9 @@ class AuditLogTest {
         assertThat(disk.taken().lines()).allMatch(line -> line.startsWith("{\"time\":\"") && line.endsWith("}"));
     }
 
-    /** A name may take six times its bytes, so room is made for that; it nearly never needs it. */
+    /** Escaping can make a name six times as long. The log reserves that much but rarely needs it. */
     @Test
-    void whatLongNamesTakeIsGivenBack() throws Exception {
+    void memoryReservedForLongNamesIsReleased() throws Exception {
         AuthenticateRequest longName = AuthenticateRequest.newBuilder()
                 .setName("\u540d".repeat(RequestDetail.MAX_KEY_BYTES))
                 .build();
@@ -211,7 +211,7 @@ class AuditLogTest {
     }
 
     @Test
-    void linesOfManyThreadsAreAllThereAndWhole() throws Exception {
+    void concurrentLinesAreAllWrittenIntact() throws Exception {
         Path file = directory.resolve("audit.log");
         int writers = 24;
         int each = 1_000; // fits into the pages even if the writer gets no turn meanwhile
@@ -257,7 +257,7 @@ class AuditLogTest {
     }
 
     @Test
-    void afterHalfALineAWholeOneBegins() throws Exception {
+    void lineAfterAPartialWriteIsIntact() throws Exception {
         Path file = directory.resolve("audit.log");
         Files.writeString(file, "{\"time\":\"2026-01-31T23:5");
         for (int i = 0; i < 2; i++) {
@@ -270,7 +270,7 @@ class AuditLogTest {
         assertKeysInOrder(written.subList(1, written.size()), 2);
     }
 
-    /** Calls end on this thread, whose event loop runs its tasks when the test says so. */
+    /** Returns a log whose calls complete on this thread. The test runs the event loop's tasks. */
     private AuditLog logOnLoop(Path file, Executor loop) throws IOException {
         AuditConfig config = new AuditConfig(file, new LogRotation(1 << 30, 0, 0, false, false));
         return AuditLog.start(config, this::thread, () -> loop, 32 << 20);
@@ -284,10 +284,10 @@ class AuditLogTest {
     }
 
     @Test
-    void anEventLoopHandsCallsOnAtTheEndOfItsTurn() throws Exception {
+    void eventLoopSubmitsRecordsAtTheEndOfItsIteration() throws Exception {
         Path file = directory.resolve("audit.log");
         Queue<Runnable> tasks = new ArrayDeque<>();
-        int made = EndedCalls.MAX_CALLS * 50; // more than a page takes
+        int made = EndedCalls.MAX_CALLS * 50; // more than fits in a page
         int calls = made + 3;
         try (AuditLog log = logOnLoop(file, tasks::add)) {
             Origin client = Origin.ofConnection(null, null);
@@ -310,7 +310,7 @@ class AuditLogTest {
     }
 
     @Test
-    void whatAnEventLoopTakesInTogetherHasOneTime() throws Exception {
+    void callsInOneEventLoopIterationShareATimestamp() throws Exception {
         Path file = directory.resolve("audit.log");
         Queue<Runnable> tasks = new ArrayDeque<>();
         try (AuditLog log = logOnLoop(file, tasks::add)) {
@@ -335,7 +335,7 @@ class AuditLogTest {
     }
 
     @Test
-    void noLineIsLostWithItsEventLoop() throws Exception {
+    void noLineIsLostWhenItsEventLoopStops() throws Exception {
         Path file = directory.resolve("audit.log");
         AtomicBoolean over = new AtomicBoolean();
         Executor loop = task -> {
@@ -354,7 +354,7 @@ class AuditLogTest {
     }
 
     @Test
-    void eachLineTellsItsOwnRevision() throws Exception {
+    void eachLineHasItsOwnRevision() throws Exception {
         Path file = directory.resolve("audit.log");
         int lines = 100;
         try (AuditLog log = log(file, 1 << 30, 0)) {
@@ -372,7 +372,7 @@ class AuditLogTest {
     }
 
     @Test
-    void eachLineTellsItsOwnResult() throws Exception {
+    void eachLineHasItsOwnResult() throws Exception {
         Path file = directory.resolve("audit.log");
         Queue<Runnable> tasks = new ArrayDeque<>();
         List<Status.Code> results = List.of(Status.Code.OK, Status.Code.OK, Status.Code.NOT_FOUND, Status.Code.OK);
@@ -389,7 +389,7 @@ class AuditLogTest {
     }
 
     @Test
-    void aDiskThatFailsLosesWhatItWasGivenAndTheLogGoesOn() throws Exception {
+    void failedWriteLosesItsLinesAndLoggingContinues() throws Exception {
         AtomicInteger opened = new AtomicInteger();
         ByteArrayOutputStream taken = new ByteArrayOutputStream();
         AuditLog log = log(() -> {
@@ -441,7 +441,7 @@ class AuditLogTest {
     }
 
     @Test
-    void aDiskThatDoesNotAnswerDoesNotHoldUpTheEnd() throws Exception {
+    void hungDiskDoesNotBlockClose() throws Exception {
         BlockedDisk disk = new BlockedDisk();
         AuditLog log = log(() -> disk);
         put(log, "late");
@@ -455,7 +455,7 @@ class AuditLogTest {
     }
 
     @Test
-    void aPipeThatNobodyReadsHoldsUpNobody() throws Exception {
+    void unreadPipeDoesNotBlockCallers() throws Exception {
         Path pipe = directory.resolve("pipe");
         try {
             assumeThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
@@ -483,7 +483,7 @@ class AuditLogTest {
     }
 
     @Test
-    void aFullFileIsSetAsideAndOldOnesGo() throws Exception {
+    void fullFileIsRotatedAndOldFilesAreDeleted() throws Exception {
         Path file = directory.resolve("audit.log");
         int lines = 2_000;
         try (AuditLog log = log(file, 4 << 10, 0)) {
@@ -508,7 +508,7 @@ class AuditLogTest {
     }
 
     @Test
-    void whereNoFileCanBeTheStartFails() {
+    void startFailsIfTheFileCannotBeCreated() {
         assertThatThrownBy(() -> log(directory, 1 << 20, 0)).hasMessageContaining("--audit-log");
         assertThatThrownBy(() -> log(directory.resolve("no/such"), 1 << 20, 0)).hasMessageContaining("--audit-log");
     }

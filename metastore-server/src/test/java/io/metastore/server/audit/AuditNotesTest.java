@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What notes leave out is in the lines all the same. */
+/** Checks that audit lines include the fields that the compact notes omit. */
 class AuditNotesTest {
     private static final String LONGEST_KEY = "k".repeat(RequestDetail.MAX_KEY_BYTES);
     private static final ByteString K = ByteString.copyFromUtf8("k");
     private static final List<Origin> ORIGINS = List.of(origin(0), origin(1));
-    /** A call is a number, of which each bit chooses one of two values of a field. */
+    /** Each bit of a call's number selects one of two values for a field. */
     private static final int CALLS = 1 << 7;
 
     private final AuditLog log =
@@ -60,7 +60,7 @@ class AuditNotesTest {
                 + ",\"code\":\"" + (bit(call, 6) == 0 ? "OK" : "Canceled") + "\"}";
     }
 
-    /** Of calls that were answered at 5 µs, by a clock that began one second after 1970 did. */
+    /** Formats the calls as completed at 5 µs, on a clock that started one second after the Unix epoch. */
     private List<String> lines() throws IOException {
         AuditPage page = new AuditPage(AuditPage.capacityFor(notes));
         page.add(notes, 5_000, 1_000_000_000);
@@ -84,8 +84,8 @@ class AuditNotesTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // that is what is wrong with the call
-    void nothingHoldsOfACallThatCannotBeNoted() throws IOException {
+    @SuppressWarnings("NullAway") // the null user makes the record invalid
+    void failedAddDoesNotAffectOtherRecords() throws IOException {
         String first = add(0);
         AuditRecord broken = new AuditRecord(log, "m0", ORIGINS.get(0), 1_000).user(null);
         assertThatNullPointerException().isThrownBy(() -> notes.add(broken));
@@ -94,7 +94,7 @@ class AuditNotesTest {
     }
 
     @Test
-    void nothingHoldsOfAnEarlierUse() throws IOException {
+    void clearDiscardsEarlierRecords() throws IOException {
         add(0);
         notes.clear();
         String only = add(0);
@@ -102,7 +102,7 @@ class AuditNotesTest {
     }
 
     @Test
-    void getsThatAreAlikeTakeLittleMoreThanTheirKeys() {
+    void similarGetsUseLittleMoreSpaceThanTheirKeys() {
         add(0);
         int first = notes.bytes().size();
         add(0);
@@ -110,7 +110,7 @@ class AuditNotesTest {
     }
 
     @Test
-    void getsAndPutsTellAllThatTheyAreAbout() throws IOException {
+    void getsAndPutsRecordKeyRangeEndAndLease() throws IOException {
         Map<MessageLite, String> told = Map.of(
                 get(""), "\"\"}]",
                 get("a\"\\\n\u00e4"), "\"a\\\"\\\\\\\\\\\\x0a\\\\xc3\\\\xa4\"}]",

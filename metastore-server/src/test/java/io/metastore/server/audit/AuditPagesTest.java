@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 class AuditPagesTest {
     private static final int PAGES = 8;
     private static final int KEY_BYTES = 512;
-    /** More than a page takes, as a line has more than its key. */
+    /** This many lines overflow a page, because a line is longer than its key. */
     private static final int PAGE_LINES = AuditPage.BYTES / KEY_BYTES;
 
     /** Returns how many lines did not fit. */
@@ -34,7 +34,7 @@ class AuditPagesTest {
     }
 
     @Test
-    void tellsOnceWhenHalfOfTheRoomIsTaken() {
+    void notifiesOnceAtHalfCapacity() {
         AtomicInteger told = new AtomicInteger();
         AuditPages pages = new AuditPages((long) PAGES * AuditPage.BYTES, told::incrementAndGet);
 

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Numbers, which are not written by the JDK. */
+/** Tests the buffer's own number formatting, which does not use the JDK's. */
 @Timeout(20)
 class LineBufferTest {
     private static final int DIGITS_OF_A_LONG = 19;
@@ -20,7 +20,7 @@ class LineBufferTest {
     }
 
     @Test
-    void numbersOfAnyLengthAreWhole() {
+    void writesNumbersOfAnyLength() {
         List<Long> numbers = new ArrayList<>(List.of(0L, -1L, Long.MIN_VALUE, Long.MAX_VALUE));
         long power = 1;
         for (int digits = 1; digits <= DIGITS_OF_A_LONG; digits++) {
@@ -32,7 +32,7 @@ class LineBufferTest {
         }
     }
 
-    /** Keys are looked at eight bytes at a time, and the last eight overlap those before. */
+    /** Keys are scanned eight bytes at a time, and the last eight overlap the previous ones. */
     @Test
     void anyByteAnywhereInAKeyIsEscapedIfItMustBe() {
         for (int octet = 0; octet < 256; octet++) {
@@ -59,7 +59,7 @@ class LineBufferTest {
     }
 
     @Test
-    void digitsHaveZerosInFront() {
+    void digitsAreZeroPadded() {
         assertThat(textOf(new LineBuffer(1).digits(42, 6))).isEqualTo("000042");
         assertThat(textOf(new LineBuffer(1).digits(123_456, 6))).isEqualTo("123456");
         assertThat(textOf(new LineBuffer(1).digits(42, 5))).isEqualTo("00042");

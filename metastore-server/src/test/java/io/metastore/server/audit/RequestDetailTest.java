@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What of requests is told, field by field: whatever a request has besides, as a value or a password, is not. */
+/** Checks which request fields are logged. All others, such as values and passwords, must be omitted. */
 @Timeout(20)
 class RequestDetailTest {
     private static final List<ServiceDescriptor> SERVICES = List.of(
@@ -100,7 +100,7 @@ class RequestDetailTest {
         return requests;
     }
 
-    /** The message with every text and all bytes saying which field they are: one message for each way through its oneofs. */
+    /** Returns one message per choice of oneofs, with each string and bytes field identifying itself. */
     private static List<Message> filled(Message prototype, int depth) {
         List<Message> all = new ArrayList<>();
         Message.Builder plain = prototype.newBuilderForType();
@@ -142,7 +142,7 @@ class RequestDetailTest {
     }
 
     @Test
-    void onlyTheseFieldsAreTold() {
+    void onlyTheseFieldsAreLogged() {
         Set<String> told = new TreeSet<>();
         int count = 0;
         for (Message request : requests()) {
@@ -156,7 +156,7 @@ class RequestDetailTest {
     }
 
     @Test
-    void whoDisarmsAnAlarmIsToldApartFromWhoLooks() {
+    void distinguishesDisarmingAnAlarmFromListingAlarms() {
         AlarmRequest disarm = AlarmRequest.newBuilder()
                 .setAction(AlarmAction.DEACTIVATE)
                 .setAlarm(AlarmType.CORRUPT)
@@ -168,7 +168,7 @@ class RequestDetailTest {
     }
 
     @Test
-    void keysThatAreNoTextAreTold() {
+    void binaryKeysAreLogged() {
         PutRequest put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[] {'a', '"', '\\', '\n', 0x7f, (byte) 0x80}))
                 .build();
@@ -176,7 +176,7 @@ class RequestDetailTest {
     }
 
     @Test
-    void longKeysAreCutAndManyAreCounted() {
+    void longKeysAreTruncatedAndExcessKeysAreCounted() {
         PutRequest put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[5000]))
                 .build();

@@ -21,7 +21,9 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The head of a token is read before its signature is checked. Whatever it says, a token that we did not sign is nobody's. */
+/**
+ * A token's header is parsed before its signature is verified. No header may make a token valid that we did not sign.
+ */
 class JwtFuzzTest {
 
     private static final AuthState AUTH = new AuthStore(new MemoryEngine()).state();

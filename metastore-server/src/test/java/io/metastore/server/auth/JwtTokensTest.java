@@ -59,7 +59,7 @@ class JwtTokensTest {
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.parse("2026-01-01T00:00:00Z"));
     private final AuthState auth = new AuthStore(new MemoryEngine()).state();
 
-    /** Once: each takes a second. */
+    /** Generates the keys once, because each takes a second. */
     @BeforeAll
     static void makeRsaKeys() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
@@ -70,7 +70,7 @@ class JwtTokensTest {
 
     @ParameterizedTest
     @EnumSource(JwtAlgorithm.class)
-    void tokenIsOfItsUserUntilItExpires(JwtAlgorithm algorithm) throws Exception {
+    void tokenIdentifiesItsUserUntilItExpires(JwtAlgorithm algorithm) throws Exception {
         Tokens tokens = tokens(withPrivateKey(algorithm, pairFor(algorithm)) + ",ttl=10m");
         String token = tokens.issue("u\u00fc\"\\", 12345);
 
@@ -86,7 +86,7 @@ class JwtTokensTest {
 
     @ParameterizedTest
     @EnumSource(JwtAlgorithm.class)
-    void nothingInATokenCanBeChanged(JwtAlgorithm algorithm) throws Exception {
+    void tamperedTokenIsRejected(JwtAlgorithm algorithm) throws Exception {
         Tokens tokens = tokens(withPrivateKey(algorithm, pairFor(algorithm)));
         String token = tokens.issue("u", 3);
         String forged = token.split("\\.")[0] + "."
@@ -103,9 +103,9 @@ class JwtTokensTest {
                 .isNull();
     }
 
-    /** Whatever a token says it is signed with: a public key must not serve as a shared secret. */
+    /** A public key must not serve as a shared secret, whichever algorithm the token claims. */
     @Test
-    void onlyTheConfiguredAlgorithmCounts() throws Exception {
+    void onlyTheConfiguredAlgorithmIsAccepted() throws Exception {
         KeyPair pair = pairFor(JwtAlgorithm.RS256);
         Tokens tokens = tokens(withPrivateKey(JwtAlgorithm.RS256, pair));
         for (JwtAlgorithm other : List.of(JwtAlgorithm.RS512, JwtAlgorithm.PS256)) {
@@ -139,12 +139,12 @@ class JwtTokensTest {
                 "bnVsbA.bnVsbA.bnVsbA",
                 "W10.W10.W10"
             })
-    void whatIsNoTokenIsNobodys(String token) throws Exception {
+    void malformedTokenIsRejected(String token) throws Exception {
         assertThat(tokens(withPrivateKey(JwtAlgorithm.HS256, null)).callerOf(token, auth))
                 .isNull();
     }
 
-    /** Well signed, but not what a token must say. */
+    /** The signature is valid, but the claims are not. */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
@@ -174,7 +174,7 @@ class JwtTokensTest {
     }
 
     @Test
-    void theExampleOfTheStandardIsWellSigned() throws Exception {
+    void rfcExampleHasAValidSignature() throws Exception {
         byte[] key = Base64.getUrlDecoder().decode(RFC_KEY);
         int dot = RFC_TOKEN.lastIndexOf('.');
 
@@ -185,7 +185,7 @@ class JwtTokensTest {
                 .isTrue();
     }
 
-    /** With the public key alone: whoever has it checks what others sign, and signs nothing. */
+    /** A member with only the public key verifies tokens but cannot sign them. */
     @ParameterizedTest
     @EnumSource(value = JwtAlgorithm.class, mode = EnumSource.Mode.MATCH_NONE, names = "HS.*")
     void publicKeyOnlyVerifies(JwtAlgorithm algorithm) throws Exception {
@@ -214,7 +214,7 @@ class JwtTokensTest {
     void readsKeysInAllTheirForms() throws Exception {
         KeyPair pair = pairFor(JwtAlgorithm.RS256);
         RSAPrivateCrtKey key = (RSAPrivateCrtKey) pair.getPrivate();
-        // PKCS#8 wraps the older form in its last 26 bytes less.
+        // The PKCS#8 encoding is a 26-byte header followed by the PKCS#1 key.
         byte[] pkcs8 = key.getEncoded();
         Path pkcs1 = pem("RSA PRIVATE KEY", Arrays.copyOfRange(pkcs8, 26, pkcs8.length));
         byte[] spki = pair.getPublic().getEncoded();
@@ -296,7 +296,7 @@ class JwtTokensTest {
     }
 
     @Test
-    void withoutAKindThereAreNoTokens() throws Exception {
+    void noTokensAreIssuedWithoutATokenType() throws Exception {
         Tokens none = tokens("");
 
         assertThat(none.callerOf("abc.7", auth)).isNull();
@@ -305,7 +305,7 @@ class JwtTokensTest {
 
     @ParameterizedTest
     @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
-    void aKeyThatOthersMayReadIsWarnedOfAndUsed(String mode, int warnings) throws Exception {
+    void keyReadableByOthersIsUsedWithAWarning(String mode, int warnings) throws Exception {
         Path key = Files.writeString(directory.resolve("shared"), "a secret");
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
         Logger logger = (Logger) LoggerFactory.getLogger(SecretFiles.class);

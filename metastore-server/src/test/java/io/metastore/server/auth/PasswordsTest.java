@@ -29,7 +29,7 @@ class PasswordsTest {
         "secret, $2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW",
         "'', $2a$04$abcdefghijklmnopqrstuubyCG3zY1GIXMyxfivm.ClDiInHzxjiq",
     })
-    void knowsTheHashesOfOthers(String password, String hash) {
+    void verifiesLibxcryptHashes(String password, String hash) {
         assertThat(passwords.matches(password, ByteString.copyFromUtf8(hash)).join())
                 .isTrue();
         assertThat(passwords.matches("other", ByteString.copyFromUtf8(hash)).join())
@@ -44,7 +44,7 @@ class PasswordsTest {
                 "\u5bc6\u7801",
                 "123456789012345678901234567890123456789012345678901234567890123456789012"
             })
-    void hashIsOfThePasswordAlone(String password) {
+    void hashIsSaltedAndMatchesOnlyItsPassword(String password) {
         String hash = hashOf(password);
 
         assertThat(hash).startsWith("$2a$04$").hasSize(60);
@@ -53,7 +53,7 @@ class PasswordsTest {
         assertThat(passwords
                         .matches(password + "x", ByteString.copyFromUtf8(hash))
                         .join())
-                // What is behind the 72nd byte is cut where passwords are compared, as in etcd.
+                // As in etcd, the comparison ignores everything after the 72nd byte.
                 .isEqualTo(password.length() == 72);
         assertThat(hashOf(password)).as("salted").isNotEqualTo(hash);
     }
@@ -63,15 +63,15 @@ class PasswordsTest {
     }
 
     @Test
-    void longerPasswordIsRefusedNotCut() {
+    void overlongPasswordIsRejectedNotTruncated() {
         Passwords.check("x".repeat(72));
         assertThatThrownBy(() -> Passwords.check("x".repeat(73))).hasMessage(EtcdError.PASSWORD_TOO_LONG.text());
         assertThatThrownBy(() -> Passwords.check("\u00fc".repeat(37))).hasMessage(EtcdError.PASSWORD_TOO_LONG.text());
     }
 
-    /** Thousands may wait with theirs at once. */
+    /** Thousands of logins may be queued at once, each with its password. */
     @Test
-    void ofALongPasswordOnlyTheBeginningIsKept() {
+    void onlyThePrefixOfALongPasswordIsRetained() {
         String password = "\u00fc".repeat(36);
 
         String kept = Passwords.beginning(password + "x".repeat(1_000_000));
@@ -87,12 +87,12 @@ class PasswordsTest {
     @ValueSource(
             strings = {"", "no hash", "$2a$04$tooshort", "$9z$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW"
             })
-    void whatIsNoHashMatchesNothing(String hash) {
+    void malformedHashMatchesNothing(String hash) {
         assertThat(passwords.matches("", ByteString.copyFromUtf8(hash)).join()).isFalse();
     }
 
     @Test
-    void nobodysPasswordIsComparedAsOthersAre() {
+    void unknownUserAlsoCostsAPasswordComparison() {
         Queue<Runnable> slow = new ArrayDeque<>();
         CompletableFuture<Boolean> nobody = new Passwords(CHEAP, slow::add).matchesNobody("secret");
 

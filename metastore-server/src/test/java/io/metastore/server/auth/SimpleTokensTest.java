@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Timeout;
 class SimpleTokensTest {
     private static final Duration TTL = Duration.ofSeconds(10);
 
-    // Close to where a counter of nanoseconds turns over: no comparison may mind.
+    // Starts just before the nanosecond counter overflows, which no comparison may depend on.
     private final AtomicLong time = new AtomicLong(Long.MAX_VALUE - 1_000);
     private final SimpleTokens tokens = new SimpleTokens(TTL, time::get);
     private final AuthState auth = new AuthStore(new MemoryEngine()).state();
 
     @Test
-    void tokenIsOfTheUserWhoLoggedIn() {
+    void tokenIdentifiesTheUserWhoLoggedIn() {
         tokens.loggedIn("u", "abc", 7);
 
         assertThat(tokens.callerOf("abc.7", auth)).isEqualTo(new Caller("u", auth.revision()));
@@ -33,7 +33,7 @@ class SimpleTokensTest {
     }
 
     @Test
-    void itNamesTheEntryThatTellsOfIt() {
+    void tokenContainsTheIndexOfItsRaftEntry() {
         assertThat(SimpleTokens.entryOf("abc.7")).isEqualTo(7);
         for (String none : new String[] {"abc", "7", "", ".", "abc.", "abc.x", "abc.99999999999999999999"}) {
             assertThat(SimpleTokens.entryOf(none)).as(none).isZero();
@@ -41,7 +41,7 @@ class SimpleTokensTest {
     }
 
     @Test
-    void useKeepsItAndDisuseEndsIt() {
+    void tokenIsRenewedByUseAndExpiresWhenIdle() {
         tokens.loggedIn("u", "abc", 7);
         for (int i = 0; i < 5; i++) {
             pass(TTL.minusSeconds(1));
@@ -55,7 +55,7 @@ class SimpleTokensTest {
     }
 
     @Test
-    void expiryFreesOnlyWhatHasEnded() {
+    void expiryRemovesOnlyExpiredTokens() {
         tokens.loggedIn("u", "abc", 7);
         pass(TTL.dividedBy(2));
         tokens.loggedIn("v", "def", 8);
@@ -83,7 +83,7 @@ class SimpleTokensTest {
     }
 
     @Test
-    void newOnesAreSixteenRandomLetters() {
+    void newTokensAreSixteenRandomLetters() {
         Set<String> seen = new HashSet<>();
         for (int i = 0; i < 100; i++) {
             String token = tokens.issue("u", 1);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the operator sees, and what is left on the disk. */
+/** Checks the output of the snapshot command and the files that it leaves. */
 @Timeout(60)
 @Tag("member")
 class SnapshotCommandTest {
@@ -67,7 +67,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void takesUpWhereARestoreWasCutShort() throws IOException {
+    void completesAnInterruptedRestore() throws IOException {
         Files.createDirectories(target.resolve("restoring/member"));
 
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target)).isZero();
@@ -91,7 +91,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void putsTheRaftLogWhereTheMemberIsGoingToHaveIt() throws Exception {
+    void restoresTheRaftLogIntoTheWalDirectory() throws Exception {
         Path disk = Files.createDirectory(directory.resolve("disk"));
         String[] restore = {"restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + disk};
 
@@ -113,7 +113,7 @@ class SnapshotCommandTest {
         assertThat(log).isNotEmptyDirectory();
     }
 
-    /** As where a container has it mounted under another path. */
+    /** For example, a container mounts the directory under another path. */
     @Test
     void aRaftLogWithinTheDataDirectoryMovesAlong() throws IOException {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + target.resolve("wal")))
@@ -125,9 +125,9 @@ class SnapshotCommandTest {
                 .isEqualTo(moved.resolve("wal").toRealPath());
     }
 
-    /** There an etcd has its log without the option, too. */
+    /** This is etcd's default WAL directory. */
     @Test
-    void aPlaceWithinTheMembersOwnDirectoryIsNoOther() {
+    void walDirInsideTheMemberDirectoryUsesTheDefaultLocation() {
         Path wal = target.resolve("member/wal");
 
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + wal))
@@ -162,9 +162,9 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void leavesNothingOfARestoreThatFails() throws IOException {
+    void failedRestoreLeavesNoFiles() throws IOException {
         byte[] file = Files.readAllBytes(snapshot);
-        file[4 * 4096] ^= 0x55; // a page says that it is another
+        file[4 * 4096] ^= 0x55; // gives a page the wrong ID
         Path damaged = Files.write(directory.resolve("damaged.db"), file);
         Path walDir = directory.resolve("wal");
         String elsewhere = "--wal-dir=" + walDir;
@@ -179,7 +179,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void movesTheRevisionOnOnlyIfWhatWasBeforeIsToCountAsCompacted() {
+    void bumpRevisionRequiresMarkCompacted() {
         for (String alone : List.of("--bump-revision=5", "--mark-compacted")) {
             assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, alone))
                     .as(alone)
@@ -201,7 +201,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void tellsAStatusInEveryFormat() {
+    void printsStatusInEveryFormat() {
         SnapshotStatus status = new SnapshotStatus(0x67e7bd7f, 6, 2, 53_248, "3.7.0");
 
         assertThat(StatusFormat.SIMPLE.print(status)).isEqualTo("67e7bd7f, 6, 2, 53 kB, 3.7.0\n");
@@ -214,7 +214,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void tellsHowItIsUsed() {
+    void printsUsage() {
         assertThat(run("--help")).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("restore", "status");
     }
@@ -232,7 +232,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void aTerminalHasALineThatIsGoneInTheEnd() {
+    void progressLineOnATerminalIsClearedAtTheEnd() {
         Progress progress = new Progress(new PrintStream(err, true, StandardCharsets.UTF_8));
         progress.begin("saving", 1000);
         Eventually.await(Duration.ofSeconds(20), () -> "a line", () -> {

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** With a member that knows nothing but some requests on keys. */
+/** Runs the training load against a server that implements only some KV requests. */
 @Timeout(30)
 class TrainingLoadTest {
     private static final class Keys extends KVGrpc.KVImplBase {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members show of each other, beside what those of a real etcd do. */
+/** Compares the peer metrics with those of a real etcd. */
 @Timeout(90)
 @Tag("member")
 class ClusterMetricsTest {
@@ -57,7 +57,7 @@ class ClusterMetricsTest {
     }
 
     @Test
-    void allAboutPeersIsAsInEtcd() throws Exception {
+    void peerMetricsMatchEtcd() throws Exception {
         LocalMember leader = cluster.awaitLeader();
         for (int i = 0; i < 20; i++) {
             put(leader, "key-" + i);
@@ -108,7 +108,7 @@ class ClusterMetricsTest {
                 .isEqualTo(1));
     }
 
-    /** By which one of etcd's alerts goes off. */
+    /** One of etcd's alerts uses this metric. */
     @Test
     void aWriteWithoutAMajorityCountsAsAFailedProposal() throws Exception {
         String failed = "etcd_server_proposals_failed_total";
@@ -136,7 +136,7 @@ class ClusterMetricsTest {
         });
     }
 
-    /** By snapshot: the log before it is gone. */
+    /** Adds a member that must catch up from a snapshot, because the earlier log is truncated. */
     private LocalMember join(LocalMember leader) throws Exception {
         String url = cluster.newPeerUrl("m4");
         var unused = ClusterGrpc.newBlockingStub(leader.channel())

@@ -23,7 +23,7 @@ class ConfChangePlannerTest {
     }
 
     @Test
-    void nothingIsDoneWhereAllIsAsItShouldBe() {
+    void plansNothingIfTheConfigurationMatches() {
         assertThat(ConfChangePlanner.next(1, THREE, List.of(voter(1), voter(2), voter(3)), List.of(9L), id -> true))
                 .isEqualTo(THREE);
     }
@@ -49,16 +49,16 @@ class ConfChangePlannerTest {
     }
 
     @Test
-    void whoIsRemovedGoesFirstAndAlone() {
+    void removalIsPlannedFirstAndAlone() {
         RaftMembers next =
                 ConfChangePlanner.next(1, THREE, List.of(voter(1), voter(2), voter(4)), List.of(3L, 2L), id -> true);
 
         assertThat(next).isEqualTo(new RaftMembers(Set.of(1L, 2L), Set.of()));
     }
 
-    /** Of two that are both to leave, each would have the other lead. */
+    /** Otherwise two removed members would keep transferring leadership to each other. */
     @Test
-    void whoLeadsIsTheLastToLeave() {
+    void leaderIsRemovedLast() {
         RaftMembers two = new RaftMembers(Set.of(1L, 2L), Set.of(3L));
         List<Long> both = List.of(1L, 2L);
 
@@ -71,7 +71,7 @@ class ConfChangePlannerTest {
     }
 
     @Test
-    void whoIsNotListedAndNotRemovedIsLeftAlone() {
+    void unlistedMemberStaysUnlessItWasRemoved() {
         assertThat(ConfChangePlanner.next(1, THREE, List.of(voter(1)), List.of(), id -> true))
                 .isEqualTo(THREE);
     }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Members whose data differs, because it was changed beneath one of them, are found. */
+/** Checks that corruption checks detect a member whose data was modified on disk. */
 @Timeout(90)
 @Tag("member")
 class CorruptionTest {
@@ -124,7 +124,7 @@ class CorruptionTest {
         }
     }
 
-    /** Some data, and a follower that stopped after it had all of it. */
+    /** Writes some data, and stops a follower once it has all of it. */
     private LocalMember stoppedFollower() throws Exception {
         LocalMember follower = cluster.awaitFollower();
         for (int i = 0; i < 10; i++) {
@@ -135,7 +135,7 @@ class CorruptionTest {
     }
 
     @Test
-    void aFollowerWhoseStateDiffersIsAccusedAndWritesStop() throws Exception {
+    void divergedFollowerIsReportedCorruptAndWritesStop() throws Exception {
         start(STATES);
         LocalMember stopped = stoppedFollower();
         alter(stopped.name());
@@ -168,7 +168,7 @@ class CorruptionTest {
     }
 
     @Test
-    void aMemberWhoseCompactedHistoryDiffersIsAccused() throws Exception {
+    void memberWithDifferentCompactedHistoryIsReportedCorrupt() throws Exception {
         start(COMPACTIONS);
         LocalMember stopped = stoppedFollower();
         alter(stopped.name());
@@ -177,8 +177,8 @@ class CorruptionTest {
 
         compact(leader, put(leader, "b"));
 
-        // Who has not finished the compaction when it is asked does not count for the majority: then the cluster is
-        // accused.
+        // A member that is still compacting does not count towards the majority. The alarm then names the whole
+        // cluster.
         AlarmMember alarm =
                 Eventually.answer(LocalCluster.BOUND, () -> alarms(leader, AlarmRequest.getDefaultInstance())
                         .get(0));
@@ -200,7 +200,7 @@ class CorruptionTest {
     }
 
     @Test
-    void healthyMembersAreNotAccusedBesideLoadAndCompactions() throws Exception {
+    void healthyMembersRaiseNoAlarmUnderLoadAndCompactions() throws Exception {
         AtomicInteger states = new AtomicInteger();
         AtomicInteger compactions = new AtomicInteger();
         Logger log = (Logger) LoggerFactory.getLogger(CorruptionMonitor.class);

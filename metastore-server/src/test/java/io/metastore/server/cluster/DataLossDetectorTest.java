@@ -34,7 +34,7 @@ class DataLossDetectorTest {
     }
 
     @Test
-    void whoIsToldBeforeItServesHasLostItsData() {
+    void memberRememberedBeforeItServesHasLostItsData() {
         DataLossDetector life = begin(false, false);
         assertThat(life.isRemembered(2)).isFalse();
         assertThat(losses).hasValue(1);
@@ -44,7 +44,7 @@ class DataLossDetectorTest {
     }
 
     @Test
-    void whoIsToldWhenItServesHasServed() {
+    void memberRememberedAfterItServesHasLostNothing() {
         DataLossDetector life = begin(false, false);
         assertThat(life.serves()).isTrue();
         assertThat(life.isRemembered(2)).isTrue();
@@ -52,15 +52,15 @@ class DataLossDetectorTest {
     }
 
     @Test
-    void whoWasThereBeforeMayNotKnowAllTheOthersYet() {
+    void existingMemberAcceptsPeersItDoesNotKnowYet() {
         put(1);
         assertThat(begin(true, false).isRemembered(2)).isTrue();
         assertThat(losses).hasValue(0);
     }
 
-    /** It serves at once, and nobody can have heard of it but from itself. */
+    /** A sole initial member serves at once, and peers can only have learned of it from the member itself. */
     @Test
-    void whoFoundsAClusterAloneIsKnownToNobodyItDoesNotKnow() {
+    void soleInitialMemberDetectsDataLossIfAnUnknownPeerRemembersIt() {
         DataLossDetector life = begin(true, true);
         put(1);
         assertThat(life.isRemembered(2)).isFalse();
@@ -71,9 +71,9 @@ class DataLossDetectorTest {
         assertThat(losses).as("by now it may have data that count").hasValue(1);
     }
 
-    /** With data of its own by now, but none that the others count on. */
+    /** By now the member has data, but not the data that its peers rely on. */
     @Test
-    void norIsItAfterARestart() {
+    void soleInitialMemberRejectsUnknownPeersAfterARestart() {
         DataLossDetector life = restartFounder();
         put(1);
         assertThat(life.serves()).isTrue();
@@ -82,9 +82,9 @@ class DataLossDetectorTest {
         assertThat(losses).as("its data may count").hasValue(0);
     }
 
-    /** It applies the end of its log only when there is a leader, for which it may need the others. */
+    /** The member applies the tail of its log only once there is a leader, and the election may need its peers. */
     @Test
-    void whoseLogHasOthersListensToThemBeforeItsStateHasThem() {
+    void acceptsPeersWhenOnlyTheLogHasOtherMembers() {
         DataLossDetector life = restartFounder();
         put(1);
         life.hasOthersInLog();
@@ -93,9 +93,9 @@ class DataLossDetectorTest {
         assertThat(losses).hasValue(0);
     }
 
-    /** Others may have added the third before this member hears of it. */
+    /** Peers may have added the third member before this one learns of it. */
     @Test
-    void whoHasAddedAnotherListensToAll() {
+    void acceptsAllPeersAfterAddingAMember() {
         DataLossDetector life = begin(true, true);
         put(1);
         put(2);

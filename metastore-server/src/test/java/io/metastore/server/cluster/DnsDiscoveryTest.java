@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hosts are addresses here, so that no other name server is asked for them. */
+/** The hosts are IP addresses, so that no other name server is queried. */
 @Timeout(60)
 class DnsDiscoveryTest {
     @TempDir
@@ -35,7 +35,7 @@ class DnsDiscoveryTest {
     }
 
     @Test
-    void membersAreThoseThatRecordsLeadTo() throws Exception {
+    void discoversMembersFromSrvRecords() throws Exception {
         try (NameServer dns =
                 new NameServer(Map.of("_etcd-server._tcp.example.org", List.of("127.0.0.1:1", "127.0.0.2:2")))) {
             InitialCluster cluster = find(dns, DOMAIN, "http://127.0.0.2:2");
@@ -57,7 +57,7 @@ class DnsDiscoveryTest {
     }
 
     @Test
-    void whoIsNotNamedDoesNotFoundAClusterOfItsOwn() throws Exception {
+    void memberMissingFromTheRecordsDoesNotBootstrapItsOwnCluster() throws Exception {
         try (NameServer dns =
                 new NameServer(Map.of("_etcd-server._tcp.example.org", List.of("127.0.0.1:1", "127.0.0.2:2")))) {
             assertThatThrownBy(() -> find(dns, DOMAIN, "http://127.0.0.3:3"))
@@ -68,9 +68,9 @@ class DnsDiscoveryTest {
         }
     }
 
-    /** It was killed before the member list was on its disk: its log has their ids, and nothing tells where they are. */
+    /** The member was killed before it flushed the member list. Its log has the peers' IDs but not their URLs. */
     @Test
-    void whoHasServedAndKnowsNobodyAsksAgain() throws Exception {
+    void restartedMemberWithoutAMemberListRepeatsDiscovery() throws Exception {
         ServerConfig config = ServerConfig.from(Options.of(Map.of(
                 Flag.NAME, "a",
                 Flag.DISCOVERY_SRV, "example.org",

@@ -30,7 +30,7 @@ class InboundPartitionDetectorTest {
     }
 
     @Test
-    void handsOverWhenAMajorityCannotCallIt() {
+    void transfersLeadershipWhenAMajorityCannotReachIt() {
         pass(10);
         oneWay = Set.of(2L, 3L);
         pass(6);
@@ -39,7 +39,7 @@ class InboundPartitionDetectorTest {
     }
 
     @Test
-    void leadsOnWhereThoseWhoCannotCallCouldElectNobody() {
+    void keepsLeadershipWhenThePartitionedPeersAreNoQuorum() {
         oneWay = Set.of(2L);
         pass(60);
         votersLed = Set.of(1L, 2L);
@@ -52,7 +52,7 @@ class InboundPartitionDetectorTest {
     }
 
     @Test
-    void theTimeInWhichItDidNotLeadDoesNotCount() {
+    void ignoresTimeSpentAsAFollower() {
         oneWay = Set.of(2L, 3L);
         votersLed = Set.of();
         pass(10);
@@ -63,7 +63,7 @@ class InboundPartitionDetectorTest {
     }
 
     @Test
-    void theTimeInWhichItStoodStillDoesNotCount() {
+    void ignoresTimeSpentPaused() {
         pass(1);
         now = now.plusSeconds(30);
         oneWay = Set.of(2L, 3L);
@@ -73,7 +73,7 @@ class InboundPartitionDetectorTest {
     }
 
     @Test
-    void whatRaftRefusesIsTriedAgainAtOnce() {
+    void retriesARejectedTransferImmediately() {
         oneWay = Set.of(2L, 3L);
         refused = true;
         pass(20);
@@ -84,7 +84,7 @@ class InboundPartitionDetectorTest {
     }
 
     @Test
-    void triesLaterAndLaterWhileTheLeadComesBack() {
+    void backsOffWhileLeadershipKeepsReturning() {
         oneWay = Set.of(2L, 3L);
         pass(6);
         votersLed = Set.of();

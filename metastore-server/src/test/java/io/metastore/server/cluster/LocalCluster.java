@@ -64,12 +64,12 @@ final class LocalCluster implements AutoCloseable {
                             .build());
         }
 
-        /** By a linearizable read. */
+        /** Checks for the key with a linearizable read. */
         boolean has(String key) {
             return has(key, false);
         }
 
-        /** By a serializable read: what this member knows by itself. */
+        /** Checks for the key with a serializable read of this member's local state. */
         boolean hasHere(String key) {
             return has(key, true);
         }
@@ -85,12 +85,12 @@ final class LocalCluster implements AutoCloseable {
                     == 1;
         }
 
-        /** The service that tells and changes who belongs to the cluster. */
+        /** Returns a stub for the Cluster service. */
         ClusterGrpc.ClusterBlockingStub cluster() {
             return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS);
         }
 
-        /** Status and body of an HTTP answer. */
+        /** Returns the status and body of the HTTP response. */
         String get(String path) {
             return LocalCluster.get(server.clientEndpoints().get(0), path);
         }
@@ -105,7 +105,7 @@ final class LocalCluster implements AutoCloseable {
     private final Map<Flag, String> options;
     private final UnaryOperator<String> listening;
     private final Map<String, String> peerUrls = new LinkedHashMap<>();
-    /** What members failed of; a test that ends with anything in it has failed too. */
+    /** Fatal errors of members. Any entry left at the end fails the test. */
     final Queue<String> failures = new ConcurrentLinkedQueue<>();
 
     private final Map<String, LocalMember> running = new LinkedHashMap<>();
@@ -114,7 +114,7 @@ final class LocalCluster implements AutoCloseable {
         this(directory, size, options, UnaryOperator.identity());
     }
 
-    /** @param listening where a member listens that the others reach at a URL */
+    /** @param listening maps a member's advertised peer URL to the URL that it listens on */
     LocalCluster(Path directory, int size, Map<Flag, String> options, UnaryOperator<String> listening)
             throws Exception {
         this.directory = directory;
@@ -152,7 +152,7 @@ final class LocalCluster implements AutoCloseable {
         peerUrls.remove(name);
     }
 
-    /** Where a member will be reached that is to be added. */
+    /** Allocates a peer URL for a member that is about to be added. */
     String newPeerUrl(String name) {
         String url = "http://127.0.0.1:" + FreePorts.next();
         peerUrls.put(name, url);
@@ -219,7 +219,7 @@ final class LocalCluster implements AutoCloseable {
         running.values().forEach(LocalMember::stop);
     }
 
-    /** Status and body of an HTTP answer. */
+    /** Returns the status and body of the HTTP response. */
     static String get(String address, String path) {
         URI uri = URI.create("http://" + address + path);
         HttpResponse<String> answer = HttpClient.newHttpClient()

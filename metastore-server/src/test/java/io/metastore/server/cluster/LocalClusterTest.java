@@ -60,7 +60,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that answer for each other, and what they answer without a leader. */
+/** Tests requests to any member of a cluster, with and without a leader. */
 @Timeout(90)
 @Tag("member")
 class LocalClusterTest {
@@ -83,7 +83,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void threeMembersAnswerForEachOther() throws Exception {
+    void anyOfThreeMembersServesRequests() throws Exception {
         start(3);
         for (LocalMember writer : cluster.members()) {
             writer.put("of-" + writer.name());
@@ -111,7 +111,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void theLeadIsHandedOver() throws Exception {
+    void leadershipIsTransferred() throws Exception {
         start(3);
         LocalMember leader = cluster.awaitLeader();
         LocalMember next = cluster.awaitFollower();
@@ -134,9 +134,9 @@ class LocalClusterTest {
         cluster.awaitLeader().put("after");
     }
 
-    /** It cannot, and while raft tries nothing is written. */
+    /** The transfer cannot succeed, and Raft accepts no writes during an attempt. */
     @Test
-    void whoWaitsForALostMemberToLeadKeepsNobodyFromWriting() throws Exception {
+    void leadershipTransferToADownMemberDoesNotBlockWrites() throws Exception {
         cluster = new LocalCluster(directory, 3, Map.of(Flag.ELECTION_TIMEOUT, "2000"));
         LocalMember leader = cluster.awaitLeader();
         LocalMember lost = cluster.awaitFollower();
@@ -147,7 +147,7 @@ class LocalClusterTest {
         ListenableFuture<?> moved =
                 MaintenanceGrpc.newFutureStub(leader.channel()).moveLeader(move);
 
-        // More than would get in between two tries that follow each other, within the time that the test has.
+        // More writes than could slip in between back-to-back attempts before the test times out.
         for (int i = 0; i < 2000; i++) {
             leader.put("meanwhile " + i);
         }
@@ -155,9 +155,9 @@ class LocalClusterTest {
         moved.cancel(true);
     }
 
-    /** By themselves the others would wait for most of a minute before they elect one. */
+    /** Without a transfer, the followers would wait most of a minute before an election. */
     @Test
-    void aLeaderThatStopsHasAnotherLeadFirst() throws Exception {
+    void leaderTransfersLeadershipBeforeItStops() throws Exception {
         cluster = new LocalCluster(directory, 3, Map.of(Flag.ELECTION_TIMEOUT, "2000"));
         LocalMember leader = cluster.awaitLeader();
         for (LocalMember member : List.copyOf(cluster.members())) {
@@ -172,9 +172,9 @@ class LocalClusterTest {
         cluster.awaitLeader().put("after");
     }
 
-    /** On a slow one there are MiB of entries under way, and behind them heartbeats and reads would come too late. */
+    /** A slow network has megabytes of entries in flight. Heartbeats and reads queued after them would time out. */
     @Test
-    void aBusyNetworkEndsNeitherTheLeadNorReads() throws Exception {
+    void leadershipAndReadsSurviveACongestedNetwork() throws Exception {
         try (NarrowLinks links = new NarrowLinks()) {
             cluster = new LocalCluster(directory, 3, Map.of(Flag.ELECTION_TIMEOUT, "1000"), links::before);
             LocalMember leader = cluster.awaitLeader();
@@ -184,10 +184,10 @@ class LocalClusterTest {
 
             links.narrow();
             List<ListenableFuture<PutResponse>> puts = List.of(putMib(leader), putMib(follower));
-            // From the leader to both others, and from one of them to the leader.
+            // From the leader to both followers, and from one follower to the leader.
             Eventually.await(LocalCluster.BOUND, () -> "entries that are held up", () -> links.full() == 3);
 
-            // Answered when most members have heard a heartbeat.
+            // The read completes once a majority has received a heartbeat.
             assertThat(leader.has("before")).isTrue();
             assertThat(follower.has("before")).isTrue();
             assertThat(leader.status().getRaftTerm()).as("term").isEqualTo(term);
@@ -209,7 +209,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void alarmsAreNotToldByWhoMayNotKnowThem() throws Exception {
+    void listingAlarmsFailsWithoutAQuorum() throws Exception {
         start(2);
         LocalMember left = cluster.awaitFollower();
         cluster.stop(cluster.awaitLeader());
@@ -221,7 +221,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void withoutAQuorumOnlyWhatMayBeOldIsTold() throws Exception {
+    void onlyPossiblyStaleReadsSucceedWithoutAQuorum() throws Exception {
         start(2);
         cluster.awaitLeader().put("before");
         LocalMember left = cluster.awaitFollower();
@@ -249,7 +249,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void ofFiveMembersAnyThreeGoOn() throws Exception {
+    void anyThreeOfFiveMembersStayAvailable() throws Exception {
         start(5);
         cluster.awaitLeader().put("by five");
         cluster.stop(cluster.awaitLeader());
@@ -273,9 +273,9 @@ class LocalClusterTest {
         return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
-    /** Clients take turns between members: the call after a login goes to one that has not heard of it. */
+    /** Clients use round-robin, so the call after a login may reach a member that has not applied the login. */
     @Test
-    void aTokenCountsAtOnceAtEachMember() throws Exception {
+    void tokenIsImmediatelyValidOnEveryMember() throws Exception {
         cluster = new LocalCluster(directory, 3, Map.of(Flag.BCRYPT_COST, "4"));
         LocalMember leader = cluster.awaitLeader();
         AuthenticateRequest root = enableAuth(leader);
@@ -319,7 +319,7 @@ class LocalClusterTest {
         }
     }
 
-    /** Answers how root logs in. */
+    /** Enables auth and returns root's login request. */
     private static AuthenticateRequest enableAuth(LocalMember member) {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel());
         AuthenticateRequest root = AuthenticateRequest.newBuilder()
@@ -339,7 +339,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void aTokenThatNeverComesHoldsUpNothingThatIsAnsweredWithoutIt() throws Exception {
+    void tokenWithAFutureIndexDoesNotDelayCallsThatNeedNoToken() throws Exception {
         cluster = new LocalCluster(directory, 2, Map.of(Flag.BCRYPT_COST, "4"));
         LocalMember leader = cluster.awaitLeader();
         LocalMember left = cluster.awaitFollower();
@@ -368,9 +368,9 @@ class LocalClusterTest {
                 .hasMessageContaining(EtcdError.NO_LEADER.text());
     }
 
-    /** That authentication is on, a member that is behind hears by the read. */
+    /** A lagging member learns that auth is enabled only through the linearizable read. */
     @Test
-    void whoAsksForMembersMattersAfterTheRead() throws Exception {
+    void memberListChecksAuthAfterTheLinearizableRead() throws Exception {
         cluster = new LocalCluster(directory, 2, Map.of(Flag.BCRYPT_COST, "4"));
         LocalMember leader = cluster.awaitLeader();
         LocalMember left = cluster.awaitFollower();
@@ -426,7 +426,7 @@ class LocalClusterTest {
         assertThat(told.poll(30, TimeUnit.SECONDS)).isEqualTo("UNAVAILABLE: " + EtcdError.NO_LEADER.text());
     }
 
-    /** Tells of each answer, and how the call ends. */
+    /** Opens a keep-alive stream that reports each response and the final status. */
     private static StreamObserver<LeaseKeepAliveRequest> keepAlive(
             LeaseGrpc.LeaseStub leases, BlockingQueue<String> told) {
         return leases.leaseKeepAlive(new StreamObserver<>() {
@@ -448,7 +448,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void whatOnlyALeaderCanAnswerWaitsForOneAndEndsWithItsTime() throws Exception {
+    void leaderOnlyRequestWaitsForALeaderUntilItTimesOut() throws Exception {
         start(2);
         LocalMember left = cluster.awaitFollower();
         cluster.stop(cluster.awaitLeader());
@@ -467,9 +467,9 @@ class LocalClusterTest {
         assertThatThrownBy(() -> promotion.get(20, TimeUnit.SECONDS)).hasMessageContaining(EtcdError.NO_LEADER.text());
     }
 
-    /** As in etcd: kubelet asks there, and would end it again and again before the others are there. */
+    /** As in etcd. Otherwise kubelet's probes would keep killing the member before its peers start. */
     @Test
-    void aMemberThatWaitsForTheOthersTellsOfItsHealth() throws Exception {
+    void memberWaitingForPeersServesHealthChecks() throws Exception {
         String own = "http://127.0.0.1:" + FreePorts.next();
         String metrics = "127.0.0.1:" + FreePorts.next();
         MetaStoreServer alone = MetaStoreServer.builder()

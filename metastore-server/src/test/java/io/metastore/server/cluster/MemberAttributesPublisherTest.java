@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 class MemberAttributesPublisherTest {
 
     @Test
-    void isTriedUntilTheMemberEnds() {
+    void retriesUntilTheMemberStops() {
         AtomicInteger attempts = new AtomicInteger();
         MemberAttributesPublisher publication = new MemberAttributesPublisher(
                 new MemberStore(new MemoryEngine()),
@@ -35,9 +35,9 @@ class MemberAttributesPublisherTest {
                 .hasMessage("ended before it had published itself");
     }
 
-    /** Of two members, the other cannot go on alone before both have agreed on that. */
+    /** In a two-member cluster, the remaining member cannot continue alone until both have committed the change. */
     @Test
-    void aMemberThatWasRemovedTakesPartUntilTheOthersCanDoWithout() {
+    void removedMemberParticipatesUntilItsPeersNoLongerNeedIt() {
         AtomicInteger looks = new AtomicInteger();
         MemberAttributesPublisher publication = new MemberAttributesPublisher(
                 new MemberStore(new MemoryEngine()),

@@ -35,7 +35,7 @@ class MemberListFlusherTest {
     }
 
     @Test
-    void eachChangeOfTheListIsBroughtToDisk() {
+    void everyMemberListChangeIsFlushed() {
         put(1, "a");
         durable.tick();
         assertThat(flushes).as("of one that is alone").hasValue(0);
@@ -51,7 +51,7 @@ class MemberListFlusherTest {
     }
 
     @Test
-    void whatCannotBeDoneNowIsDoneLater() {
+    void flushThatCannotRunNowIsRetried() {
         put(1, "a");
         put(2, "b");
         busy.set(true);

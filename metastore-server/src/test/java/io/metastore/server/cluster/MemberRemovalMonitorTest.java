@@ -23,7 +23,7 @@ class MemberRemovalMonitorTest {
             SELF, () -> removed, needed::contains, lastWithVote::get, kept::add, cutOff::add, () -> stopped.set(true));
 
     @Test
-    void whoWasRemovedIsCutOffWhenRaftCanDoWithout() {
+    void removedPeerIsDisconnectedOnceRaftNoLongerNeedsIt() {
         removed.add(2L);
         monitor.tick();
         assertThat(kept).containsExactly(2L);
@@ -36,7 +36,7 @@ class MemberRemovalMonitorTest {
     }
 
     @Test
-    void aMemberThatWasRemovedGoesOnUntilRaftCanDoWithout() {
+    void removedMemberRunsUntilRaftNoLongerNeedsIt() {
         removed.add(SELF);
         monitor.tick();
         assertThat(stopped).isFalse();
@@ -46,9 +46,9 @@ class MemberRemovalMonitorTest {
         assertThat(stopped).isTrue();
     }
 
-    /** Who is left would have no leader, and would never get what only this one has. */
+    /** Otherwise the remaining members would have no leader and never get the data that only this member has. */
     @Test
-    void theOnlyMemberWithAVoteGoesOnUntilAnotherHasOne() {
+    void soleVoterRunsUntilThereIsAnotherVoter() {
         removed.add(SELF);
         needed.remove(SELF);
         lastWithVote.set(true);
@@ -60,9 +60,9 @@ class MemberRemovalMonitorTest {
         assertThat(stopped).isTrue();
     }
 
-    /** A large state takes more than a minute to be sent; and with its new vote the other cannot yet do without this one. */
+    /** Sending a large snapshot takes over a minute, and the newly promoted voter still needs this member. */
     @Test
-    void theOnlyMemberWithAVoteGoesOnHoweverLongItTakes() {
+    void soleVoterKeepsRunningWithoutATimeLimit() {
         removed.add(SELF);
         lastWithVote.set(true);
         for (int look = 0; look <= MemberRemovalMonitor.TIMEOUT_TICKS; look++) {
@@ -80,7 +80,7 @@ class MemberRemovalMonitorTest {
     }
 
     @Test
-    void aMemberThatWasRemovedDoesNotGoOnForEver() {
+    void removedMemberEventuallyStops() {
         removed.add(SELF);
         for (int look = 1; look < MemberRemovalMonitor.TIMEOUT_TICKS; look++) {
             monitor.tick();

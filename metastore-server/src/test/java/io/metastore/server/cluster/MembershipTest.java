@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that are added, promoted, removed, or come back without what they had. */
+/** Tests adding, promoting and removing members, and restarts after data loss. */
 @Timeout(90)
 @Tag("member")
 class MembershipTest {
@@ -56,7 +56,7 @@ class MembershipTest {
         cluster = new LocalCluster(directory, size, Map.of(Flag.STRICT_RECONFIG_CHECK, "false"));
     }
 
-    /** Has a voter added that is yet to start. */
+    /** Adds a voter without starting it. */
     private Member add(LocalMember asked, String name) {
         return add(asked, name, false);
     }
@@ -74,7 +74,7 @@ class MembershipTest {
                 .getMember();
     }
 
-    /** Answers who is left. */
+    /** Removes a member and returns the remaining ones. */
     private static List<Member> remove(LocalMember asked, long id) {
         return asked.cluster()
                 .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build())
@@ -96,7 +96,7 @@ class MembershipTest {
     }
 
     @Test
-    void whileAMemberIsAwayOnlyItsOwnRemovalIsAllowed() throws Exception {
+    void whileAMemberIsDownOnlyItsOwnRemovalIsAllowed() throws Exception {
         cluster = new LocalCluster(directory, 3, Map.of());
         LocalMember away = cluster.awaitFollower();
         long awayId = away.id();
@@ -153,16 +153,16 @@ class MembershipTest {
         Eventually.answer(LocalCluster.BOUND, () -> promote(first, added.getID()));
         Eventually.await(LocalCluster.BOUND, () -> "it knows", () -> learner.has("before"));
         learner.put("by the new voter");
-        // With a vote of its own it can lead.
+        // As a voter, it can become the leader.
         moveLead(first, learner);
         assertThat(cluster.awaitLeader()).isEqualTo(learner);
         assertThatThrownBy(() -> promote(first, added.getID()))
                 .hasMessageContaining(EtcdError.MEMBER_NOT_LEARNER.text());
     }
 
-    /** Only the leader knows how far a learner is. */
+    /** Only the leader knows a learner's progress. */
     @Test
-    void aLearnerIsPromotedAlsoWhereAFollowerIsAsked() throws Exception {
+    void learnerCanBePromotedThroughAFollower() throws Exception {
         start(2);
         LocalMember follower = cluster.awaitFollower();
         long added = addLearner(follower, "m3").getID();
@@ -176,7 +176,7 @@ class MembershipTest {
     }
 
     @Test
-    void aLearnerThatStartsAgainHasWhatItMissed() throws Exception {
+    void restartedLearnerCatchesUp() throws Exception {
         start(2);
         LocalMember leader = cluster.awaitLeader();
         addLearner(leader, "m3");
@@ -187,7 +187,7 @@ class MembershipTest {
     }
 
     @Test
-    void aLearnerThatIsToldSoPromotesItself() throws Exception {
+    void learnerPromotesItselfIfConfigured() throws Exception {
         start(1);
         LocalMember first = cluster.awaitLeader();
         first.put("before");
@@ -202,7 +202,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberIsNotMovedToNowhere() throws Exception {
+    void memberUpdateRejectsInvalidUrls() throws Exception {
         start(1);
         LocalMember first = cluster.awaitLeader();
         MemberUpdateRequest nowhere = MemberUpdateRequest.newBuilder()
@@ -218,7 +218,7 @@ class MembershipTest {
         first.put("still there");
     }
 
-    /** By the others, who call it where the list has it: the one that leads could agree on nothing else. */
+    /** Peers must dial the URL in the member list, or the leader could commit nothing more. */
     @Test
     void aMemberThatMovesIsReachedAtItsNewAddress() throws Exception {
         cluster = new LocalCluster(
@@ -260,7 +260,7 @@ class MembershipTest {
 
     /** As when the limit is raised one member after the other. */
     @Test
-    void aMemberGetsEntriesThatItWouldNotTakeFromClients() throws Exception {
+    void memberReplicatesEntriesAboveItsOwnRequestLimit() throws Exception {
         cluster = new LocalCluster(directory, 1, Map.of(Flag.MAX_REQUEST_BYTES, "16000000"));
         LocalMember first = cluster.awaitLeader();
         add(first, "m2");
@@ -276,9 +276,9 @@ class MembershipTest {
         second.put("after");
     }
 
-    /** As after {@code member add}, with nothing but the cluster and a name. */
+    /** As after {@code member add}, when the operator sets only the initial cluster and a name. */
     @Test
-    void aMemberJoinsWhereTheClusterHasIt() throws Exception {
+    void memberJoinsWithThePeerUrlFromTheMemberList() throws Exception {
         start(1);
         LocalMember first = cluster.awaitLeader();
         addLearner(first, "m2");
@@ -288,9 +288,11 @@ class MembershipTest {
         assertThat(learner.status().getIsLearner()).isTrue();
     }
 
-    /** The others count on what it had: with one of them it could elect a leader that lacks what was acknowledged. */
+    /**
+     * Peers rely on the lost data: with one of them, the member could elect a leader that lacks acknowledged writes.
+     */
     @Test
-    void aMemberThatHasLostItsDataDoesNotComeBackAsItself() throws Exception {
+    void memberThatLostItsDataCannotRejoinWithItsId() throws Exception {
         start(3);
         LocalMember gone = cluster.awaitFollower();
         cluster.stop(gone);
@@ -301,9 +303,9 @@ class MembershipTest {
                 .hasMessageContaining("has already been bootstrapped: its data is gone");
     }
 
-    /** From a disk that was not mounted, say. */
+    /** For example, the disk with the Raft files was not mounted. */
     @Test
-    void aMemberWhoseRaftFilesComeBackIsStillItself() throws Exception {
+    void memberKeepsItsIdentityWhenItsRaftFilesReappear() throws Exception {
         cluster = new LocalCluster(directory, 3, Map.of(Flag.STORAGE_ENGINE, "rocksdb"));
         LocalMember member = cluster.awaitFollower();
         cluster.stop(member);
@@ -318,9 +320,9 @@ class MembershipTest {
         cluster.join(member.name()).put("by a member that the others have known all along");
     }
 
-    /** As its flags still say that it is alone it asks nobody, and leads at once. */
+    /** Its flags still describe a single-member cluster, so it contacts no peer and becomes leader at once. */
     @Test
-    void norDoesItWhereItHadFoundedTheClusterAlone() throws Exception {
+    void soleInitialMemberThatLostItsDataCannotRejoin() throws Exception {
         start(1);
         LocalMember founder = cluster.awaitLeader();
         add(founder, "m2");
@@ -345,9 +347,9 @@ class MembershipTest {
                 .hasMessageContaining("its data is gone");
     }
 
-    /** Its state is empty then: that there are others, who know it, only its log says. */
+    /** Its state is empty after the restart, so only its log shows that it has peers. */
     @Test
-    void aFounderThatWasAloneComesBackToThoseThatHaveJoined() throws Exception {
+    void soleInitialMemberRejoinsMembersAddedLater() throws Exception {
         start(1);
         LocalMember founder = cluster.awaitLeader();
         add(founder, "m2");
@@ -377,9 +379,9 @@ class MembershipTest {
                 .isEqualTo(2);
     }
 
-    /** The leader does not call it any more when the others have agreed to that, so it has to be told. */
+    /** The leader stops replicating to the member once the removal is committed, so it must be notified. */
     @Test
-    void aMemberThatIsAskedToRemoveItselfAnswers() throws Exception {
+    void memberRespondsToItsOwnRemoval() throws Exception {
         start(3);
         LocalMember gone = cluster.awaitFollower();
         long id = gone.id();
@@ -392,13 +394,13 @@ class MembershipTest {
     }
 
     @Test
-    void ofTwoMembersTheLeaderGoesOnAlone() throws Exception {
+    void leaderContinuesAloneAfterItsOnlyPeerIsRemoved() throws Exception {
         start(2);
         removeFrom(cluster.awaitLeader(), cluster.awaitFollower());
     }
 
     @Test
-    void ofTwoMembersTheFollowerGoesOnAlone() throws Exception {
+    void followerContinuesAloneAfterItsOnlyPeerIsRemoved() throws Exception {
         start(2);
         removeFrom(cluster.awaitFollower(), cluster.awaitLeader());
     }
@@ -411,9 +413,9 @@ class MembershipTest {
         assertThat(left.has("after")).isTrue();
     }
 
-    /** Also where nothing else is refused. */
+    /** This holds even if the other reconfiguration checks are off. */
     @Test
-    void whoAloneHasTheDataIsNotRemovedBeforeAnotherHasCaughtUp() throws Exception {
+    void onlyMemberWithTheDataIsNotRemovedUntilAnotherCatchesUp() throws Exception {
         start(1);
         LocalMember only = cluster.awaitLeader();
         add(only, "m2");

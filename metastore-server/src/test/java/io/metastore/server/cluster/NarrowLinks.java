@@ -14,8 +14,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Stands before the peer ports of members. While the links are narrow, each connection takes some more KiB to the member that is
- * called, and the rest waits: as on a slow network, only that no clock decides.
+ * A proxy in front of the peer ports. While throttled, each connection forwards a few more KiB to the dialed member and
+ * holds back the rest. This simulates a slow network without depending on a clock.
  */
 final class NarrowLinks implements AutoCloseable {
 
@@ -27,7 +27,7 @@ final class NarrowLinks implements AutoCloseable {
     private boolean narrow;
     private int full;
 
-    /** Takes the calls to a URL from now on, and answers where its member is to listen. */
+    /** Starts proxying a URL, and returns the URL that its member must listen on. */
     String before(String url) {
         int port = FreePorts.next();
         try {
@@ -49,7 +49,7 @@ final class NarrowLinks implements AutoCloseable {
         notifyAll();
     }
 
-    /** How many connections have more to take than they may. */
+    /** Returns the number of connections blocked at their limit. */
     synchronized int full() {
         return full;
     }
@@ -73,7 +73,7 @@ final class NarrowLinks implements AutoCloseable {
             threads.execute(() -> passAnswers(member, caller));
             passCalls(caller, member);
         } catch (IOException | InterruptedException ended) {
-            // Both sides learn of it.
+            // Both sides see the connection close.
         }
     }
 
@@ -87,7 +87,7 @@ final class NarrowLinks implements AutoCloseable {
         }
     }
 
-    /** Returns when a connection may have taken so many bytes, with how many of them count. */
+    /** Blocks while a connection is over its limit. Returns the bytes that still count towards the limit. */
     private synchronized int admit(int passed) throws InterruptedException {
         if (narrow && passed > ROOM_BYTES) {
             full++;
@@ -104,7 +104,7 @@ final class NarrowLinks implements AutoCloseable {
                 caller) {
             member.getInputStream().transferTo(caller.getOutputStream());
         } catch (IOException ended) {
-            // Both sides learn of it.
+            // Both sides see the connection close.
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Any command line is read, or refused with a sentence: never with a stack trace. */
+/** Every command line must be parsed or rejected with a message, never with a stack trace. */
 class ArgumentsFuzzTest {
 
     static Stream<byte[]> seeds() {

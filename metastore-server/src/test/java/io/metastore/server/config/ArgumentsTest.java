@@ -72,7 +72,7 @@ class ArgumentsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x", "--name|a|x", "--unsafe-no-fsync|x", "--|x", "-|"})
-    void whatStandsBehindTheFlagsIsNoFlag(String line) {
+    void argumentAfterTheFlagsIsNotAFlag(String line) {
         assertThatThrownBy(() -> parse(line.split("\\|")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageMatching("\"[x-]\" is not a valid flag");
@@ -84,7 +84,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void helpAndVersionAreAskedForInAnySpelling() throws Exception {
+    void acceptsEverySpellingOfHelpAndVersion() throws Exception {
         for (String help : List.of("-h", "--h", "-help", "--help")) {
             assertThat(parse("--name=x", help, "anything").isHelpAsked()).isTrue();
         }
@@ -93,7 +93,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void namesOfEarlierReleasesStandForTodays() throws Exception {
+    void oldFlagNamesAreAliases() throws Exception {
         assertThat(parse("--experimental-watch-progress-notify-interval=5s").values())
                 .containsEntry(Flag.WATCH_PROGRESS_NOTIFY_INTERVAL, "5s");
         assertThat(warnings("--experimental-watch-progress-notify-interval=5s"))
@@ -119,7 +119,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void whatHasNoEffectIsSaidToHaveNone() throws Exception {
+    void ignoredSettingsAreReported() throws Exception {
         assertThat(warnings("--backend-batch-limit=5"))
                 .containsExactly("--backend-batch-limit has no effect: the storage engine is not bbolt");
         assertThat(warnings("--feature-gates=InitialCorruptCheck=true,PriorityRequest=true"))
@@ -154,7 +154,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void eachFlagWithoutEffectIsToldAndDoesNoHarm() throws Exception {
+    void everyIgnoredFlagIsReportedAndHarmless() throws Exception {
         for (Flag flag : flagsOf(FlagEffect.Kind.NONE)) {
             Options options = Options.of(parse(setToSomethingElse(flag)), Map.of());
 
@@ -166,7 +166,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void eachGateWithoutEffectIsTold() throws Exception {
+    void everyIgnoredGateIsReported() throws Exception {
         for (FeatureGates.Gate gate : FeatureGates.Gate.values()) {
             String toldOfIt = "feature gate %s has no effect: %s"
                     .formatted(gate.gateName(), gate.effect().why());
@@ -177,7 +177,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void whatWouldBeWeakerThanAskedForIsRefused() {
+    void rejectsSettingsThatAreUnsafeToIgnore() {
         for (Flag flag : flagsOf(FlagEffect.Kind.REFUSED)) {
             assertThatThrownBy(() -> ServerConfig.from(Options.of(parse(setToSomethingElse(flag)), Map.of())))
                     .as(flag.flagName())
@@ -188,7 +188,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void groupsOfGatesGiveWayToSingleOnes() {
+    void individualGatesOverrideGroups() {
         FeatureGates gates = FeatureGates.parse("LeaseCheckpoint=false,AllAlpha=true,AllBeta=false");
 
         assertThat(gates.isOn(FeatureGates.Gate.LEASE_CHECKPOINT)).isFalse();

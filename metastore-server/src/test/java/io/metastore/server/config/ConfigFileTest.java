@@ -129,7 +129,7 @@ class ConfigFileTest {
                         "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
     }
 
-    /** Which has no flag in etcd. */
+    /** etcd has no flag for this setting. */
     @Test
     void clientsMayBeAllowedByTheirCommonName() throws Exception {
         ServerConfig config = ServerConfig.from(read("""
@@ -148,12 +148,12 @@ class ConfigFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "# nothing\n", "---\n", "name:\n"})
-    void whatSaysNothingSetsNothing(String text) throws Exception {
+    void emptyConfigurationSetsNothing(String text) throws Exception {
         assertThat(read(text).values()).isEmpty();
     }
 
     @Test
-    void aKeyThatNobodyKnowsIsIgnoredWithAWarning() throws Exception {
+    void unknownKeyIsIgnoredWithAWarning() throws Exception {
         Options options = read("no-such-key: 1\nnames: [a]\nsocket-options: {no-such: 1}\nproxy: 'off'\n");
 
         assertThat(options.values()).isEmpty();
@@ -235,12 +235,12 @@ class ConfigFileTest {
             a: b: c                                   | is not valid YAML
             watch-progress-notify-interval: never     | watch-progress-notify-interval: parse error: never
             """)
-    void whatIsNotOfItsKindIsRefused(String text, String problem) {
+    void rejectsValuesOfTheWrongType(String text, String problem) {
         assertThatThrownBy(() -> read(text)).isInstanceOf(ConfigException.class).hasMessageContaining(problem);
     }
 
     @Test
-    void aFileThatIsNotThereIsToldAsEtcdTellsIt() {
+    void missingFileIsReportedWithEtcdsMessage() {
         assertThatThrownBy(() -> Options.of(Arguments.parse(List.of("--config-file=/no/such")), Map.of()))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage("open /no/such: no such file or directory");

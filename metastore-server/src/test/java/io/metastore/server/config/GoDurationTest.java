@@ -28,7 +28,7 @@ class GoDurationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "1", "s", "1s ", "-1s", "1x", "9999999h"})
-    void refusesWhatIsNone(String text) {
+    void rejectsInvalidDurations(String text) {
         assertThat(GoDuration.parse(text)).isEmpty();
     }
 

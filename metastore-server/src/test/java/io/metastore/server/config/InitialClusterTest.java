@@ -26,7 +26,7 @@ class InitialClusterTest {
             a=http://127.0.0.1:1                | http://127.0.0.1:1,http://127.0.0.1:2 | --initial-advertise-peer-urls has http://127.0.0.1:2 but missing from --initial-cluster=a=http://127.0.0.1:1
             a=http://localhost:1                | http://127.0.0.1:1 | --initial-cluster has a=http://localhost:1
             """)
-    void whatDoesNotFitTogetherIsRefused(String cluster, String advertised, String reason) {
+    void rejectsInconsistentSettings(String cluster, String advertised, String reason) {
         assertThatThrownBy(() -> founder(cluster, advertised))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(reason);
@@ -38,9 +38,9 @@ class InitialClusterTest {
         assertThat(InitialCluster.of(list, "t")).hasToString("a=http://h:1,b=http://h:2");
     }
 
-    /** 127.1 stands for a name here: it has to be looked up as well. */
+    /** 127.1 stands in for a host name, because it also has to be resolved. */
     @Test
-    void aNameFitsItsAddress() throws Exception {
+    void hostNameMatchesItsResolvedAddress() throws Exception {
         assertThat(founder("a=http://127.1:1,a=http://127.0.0.1:2", "http://127.0.0.1:1,http://127.1:2"))
                 .hasToString("[http://127.0.0.1:2, http://127.1:1]");
     }

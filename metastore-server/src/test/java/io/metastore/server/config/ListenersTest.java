@@ -39,7 +39,7 @@ class ListenersTest {
     }
 
     @Test
-    void urlsForHttpLeaveGrpcAloneOnTheOthers() throws Exception {
+    void httpUrlsMakeTheOtherUrlsGrpcOnly() throws Exception {
         assertThat(door(
                                 "--listen-client-urls=http://127.0.0.1:1",
                                 "--listen-client-http-urls=http://127.0.0.1:2",
@@ -77,7 +77,7 @@ class ListenersTest {
             --tls-max-version=x                       | unexpected TLS version "x"
             --tls-min-version=TLS1.3 --tls-max-version=TLS1.2 | is greater than max version
             """)
-    void whatMakesNoSenseIsRefused(String arguments, String reason) {
+    void rejectsInvalidListeners(String arguments, String reason) {
         assertThatThrownBy(() -> door(arguments.split(" ")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(reason);

@@ -25,7 +25,7 @@ class PrintedConfigTest {
     }
 
     @Test
-    void tellsWhoHasSetWhatAndWhatTheRestComesTo() throws Exception {
+    void printsTheSourceOfEachSettingAndEffectiveDefaults() throws Exception {
         Options options = options(
                 Map.of("ETCD_MAX_TXN_OPS", "7", "ETCD_PRINT_CONFIG", "true"),
                 "--print-config",
@@ -52,7 +52,7 @@ class PrintedConfigTest {
     }
 
     @Test
-    void aMemberThatReadsItStartsAsOneWithTheSameFlags() throws Exception {
+    void printedConfigIsEquivalentToTheFlags() throws Exception {
         for (Options options : List.of(
                 options(Map.of()),
                 options(

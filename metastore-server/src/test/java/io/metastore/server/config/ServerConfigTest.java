@@ -56,7 +56,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void thereIsAnAuditLogWhereItsFileIsNamed() throws Exception {
+    void auditLogIsEnabledByItsPath() throws Exception {
         assertThat(config().audit()).isEmpty();
         assertThat(config("--audit-log=a.log").audit())
                 .contains(new AuditConfig(Path.of("a.log"), new LogRotation(100 << 20, 0, 10, false, false)));
@@ -66,7 +66,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void metricsShowWhatIsSwitched() throws Exception {
+    void monitoringReflectsMetricsFlagAndFeatureGates() throws Exception {
         assertThat(config().monitoring().extensiveMetrics()).isFalse();
         assertThat(config("--metrics=other").monitoring().extensiveMetrics()).isFalse();
         Monitoring switched = config("--metrics=extensive", "--feature-gates=AllBeta=false,LeaseCheckpoint=true")
@@ -86,7 +86,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void zeroAsksForTheDefault() throws Exception {
+    void zeroSelectsTheDefault() throws Exception {
         ServerConfig config = config(
                 "--auth-token-ttl=0",
                 "--snapshot-count=0",
@@ -111,7 +111,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void whatIsOutOfRangeIsBroughtIntoItAsInEtcd() throws Exception {
+    void outOfRangeValuesAreAdjustedAsInEtcd() throws Exception {
         assertThat(config("--watch-progress-notify-interval=5ms").watchProgressInterval())
                 .isEqualTo(Duration.ofMillis(100));
         Options options = Options.of(Arguments.parse(List.of("--bcrypt-cost=3")), Map.of());
@@ -129,7 +129,7 @@ class ServerConfigTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "08", "1__0", "_1", "1_", "0x", "1e3", "--1"})
-    void whatGoDoesNotReadIsNoNumber(String text) {
+    void rejectsNumbersThatGoRejects(String text) {
         assertThatThrownBy(() -> config("--quota-backend-bytes=" + text))
                 .isInstanceOf(Arguments.UsageException.class)
                 .hasMessageContaining("parse error");
@@ -152,7 +152,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void advertisedUrlsAreSortedAndToldOnce() throws Exception {
+    void advertisedUrlsAreSortedAndDeduplicated() throws Exception {
         assertThat(config("--advertise-client-urls=http://b:1, http://a:1,http://b:1")
                         .advertiseClientUrls())
                 .hasToString("[http://a:1, http://b:1]");
@@ -164,7 +164,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void whoListensOnAllAddressesAdvertisesItsOwn() throws Exception {
+    void wildcardListenerAdvertisesTheHostsAddress() throws Exception {
         String own = DefaultHost.address().map(host -> "http://" + host + ":7").orElse("http://localhost:2380");
 
         assertThat(config("--listen-peer-urls=http://0.0.0.0:7").advertisePeerUrls())
@@ -246,21 +246,21 @@ class ServerConfigTest {
             --grpc-keepalive-timeout=-1s                         | expected a non-negative duration
             --storage-engine=paper                               | rocksdb or memory
             """)
-    void whatMakesNoSenseIsRefused(String arguments, String reason) {
+    void rejectsInvalidSettings(String arguments, String reason) {
         assertThatThrownBy(() -> config(arguments.split(" ")))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(reason);
     }
 
     @Test
-    void membersAreLookedForInTheDomainAndUnderTheNameGiven() throws Exception {
+    void discoveryUsesTheConfiguredDomainAndName() throws Exception {
         ServerConfig config = config("--discovery-srv=a.org", "--discovery-srv-name=blue");
 
         assertThat(config.discovery()).isEqualTo(new DiscoverySrv("a.org", "blue"));
     }
 
     @Test
-    void allThatIsWrongIsToldAtOnce() {
+    void reportsAllErrorsAtOnce() {
         assertThatThrownBy(() -> config("--max-txn-ops=0", "--log-level=loud"))
                 .hasMessageContaining("max-txn-ops")
                 .hasMessageContaining("unrecognized level");
@@ -281,7 +281,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void logsGoWhereTheyAreAskedTo() throws Exception {
+    void logOutputsFollowTheFlags() throws Exception {
         LogConfig log = config(
                         "--log-level=warn",
                         "--log-format=console",
@@ -307,12 +307,12 @@ class ServerConfigTest {
             --peer-cert-file=x --peer-key-file=y --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b | AllowedCNs and AllowedHostnames are mutually exclusive
             --client-cert-allowed-cn=a --client-cert-allowed-hostname=b | AllowedCNs and AllowedHostnames are mutually exclusive
             """)
-    void tlsHasToFitTogether(String arguments, String problem) {
+    void tlsSettingsMustBeConsistent(String arguments, String problem) {
         assertThatThrownBy(() -> config(arguments.split(" "))).hasMessageContaining(problem);
     }
 
     @Test
-    void tlsBetweenMembersIsAsTold() throws Exception {
+    void peerTlsFollowsTheFlags() throws Exception {
         TlsConfig tls = config(
                         "--peer-cert-file=c",
                         "--peer-key-file=k",
@@ -342,7 +342,7 @@ class ServerConfigTest {
 
     /** As in etcd. */
     @Test
-    void certificatesMadeAtStartVerifyNobodyWhateverElseIsSet() throws Exception {
+    void autoTlsSkipsVerificationRegardlessOfOtherFlags() throws Exception {
         assertThat(config(
                                 "--peer-auto-tls",
                                 "--peer-trusted-ca-file=x",
@@ -367,7 +367,7 @@ class ServerConfigTest {
                 .isEqualTo(new AutoCompaction.Periodic(Duration.parse(expected)));
     }
 
-    /** Of flags that say nothing alone: what else has to be set. */
+    /** Settings that some other flags need in order to have an effect. */
     private static final String[] COMPANIONS = {
         "--advertise-client-urls=http://127.0.0.1:1",
         "--cert-file=c",
@@ -386,11 +386,11 @@ class ServerConfigTest {
         "--audit-log=a"
     };
 
-    /** The first two know one value only, the last does not count beside a certificate. */
+    /** The first two accept only one value. The last is ignored if a certificate is set. */
     private static final Set<Flag> SETTLED = Set.of(Flag.DISCOVERY_FALLBACK, Flag.LOGGER, Flag.PEER_AUTO_TLS);
 
     @Test
-    void whatIsSetChangesTheConfigurationWhereAFlagIsServed() throws Exception {
+    void everySupportedFlagChangesTheConfiguration() throws Exception {
         ServerConfig without = config(COMPANIONS);
         for (Flag flag : Flag.values()) {
             if (flag.effect().kind() == FlagEffect.Kind.SERVED

@@ -31,7 +31,7 @@ class VerdictTest {
     }
 
     @Test
-    void nobodyIsAccusedWhereAllAgree() {
+    void matchingHashesReportNoCorruption() {
         assertThat(ofCompaction(told(2, 100), told(3, 100)))
                 .satisfies(verdict -> assertThat(verdict.accused()).isEmpty())
                 .satisfies(verdict -> assertThat(verdict.complete()).isTrue());
@@ -39,7 +39,7 @@ class VerdictTest {
     }
 
     @Test
-    void whoCannotBeComparedIsLeftForTheNextCompaction() {
+    void incomparableMemberIsDeferredToTheNextCompaction() {
         PeerHash compactedElsewhere = new PeerHash.Told(3, 200, 4, 20);
 
         assertThat(ofCompaction(told(2, 100), silent(3)).accused()).isEmpty();
@@ -49,7 +49,7 @@ class VerdictTest {
     }
 
     @Test
-    void theMinorityIsAccusedAndTheLeaderMayBeIt() {
+    void minorityIsReportedCorruptEvenIfItIsTheLeader() {
         assertThat(ofCompaction(told(2, 100), told(3, 200)).accused()).containsExactly(3L);
         assertThat(ofCompaction(told(2, 200), told(3, 200)).accused()).containsExactly(SELF);
         assertThat(ofCompaction(told(2, 100), told(3, 100), told(4, 7), told(5, 8))
@@ -58,7 +58,7 @@ class VerdictTest {
     }
 
     @Test
-    void withoutAMajorityOfAllMembersTheClusterIsAccused() {
+    void clusterIsReportedCorruptWithoutAMajorityOfAllMembers() {
         assertThat(ofCompaction(told(2, 200)).accused()).containsExactly(Verdict.EVERYBODY);
         assertThat(ofCompaction(told(2, 200), told(3, 300)).accused()).containsExactly(Verdict.EVERYBODY);
         // Two agree, but they are not three of five.
@@ -68,20 +68,20 @@ class VerdictTest {
     }
 
     @Test
-    void theFirstFollowerWhoseStateDiffersIsAccused() {
+    void firstDivergedFollowerIsReportedCorrupt() {
         assertThat(ofStates(told(2, 200), told(3, 200)).accused()).containsExactly(2L);
         assertThat(ofStates(silent(2), told(3, 200)).accused()).containsExactly(3L);
         assertThat(ofStates(new PeerHash.Told(2, 200, 8, 20)).accused()).isEmpty();
     }
 
     @Test
-    void aFollowerAheadOfTheLeaderIsAccused() {
+    void followerAheadOfTheLeaderIsReportedCorrupt() {
         assertThat(ofStates(new PeerHash.Told(2, 100, 5, 26)).accused()).containsExactly(2L);
         assertThat(ofStates(new PeerHash.Told(2, 100, 9, 20)).accused()).containsExactly(2L);
     }
 
     @Test
-    void aLeaderThatDoesNotReadTheSameTwiceAccusesItself() {
+    void leaderWithAnUnstableHashReportsItselfCorrupt() {
         KvHash again = new KvHash(101, MINE.compactRevision(), MINE.hashRevision());
 
         assertThat(Verdict.ofStates(SELF, MINE, again, List.of(told(2, 100))).accused())

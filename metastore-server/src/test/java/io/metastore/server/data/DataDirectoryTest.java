@@ -90,9 +90,9 @@ class DataDirectoryTest {
         DataDirectory.open(directory).close();
     }
 
-    /** What is in it would be read by anybody who has an account. */
+    /** Otherwise any local user could read the data. */
     @Test
-    void isClosedToOthers() throws Exception {
+    void isInaccessibleToOtherUsers() throws Exception {
         Path member = Files.createDirectory(directory.resolve("member"));
         for (Path open : List.of(directory, member)) {
             Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -106,7 +106,7 @@ class DataDirectoryTest {
         }
     }
 
-    /** However often it is started before that: meanwhile it may have heard of terms, and even have a vote. */
+    /** This holds across restarts, even though the member may already have seen terms or have a vote. */
     @Test
     void aMemberIsNewUntilItServes() throws Exception {
         try (DataDirectory data = DataDirectory.open(directory)) {
@@ -127,7 +127,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aMemberWhoseDataIsGoneStaysSo() throws Exception {
+    void dataLossMarkerSurvivesReopening() throws Exception {
         try (DataDirectory data = DataDirectory.open(directory)) {
             assertThat(data.isLost()).isFalse();
             data.noteLost();
@@ -138,7 +138,7 @@ class DataDirectoryTest {
         }
     }
 
-    /** On another disk, say. */
+    /** For example, a link to another disk. */
     @Test
     void mayBeALink() throws Exception {
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
@@ -149,7 +149,7 @@ class DataDirectoryTest {
         assertThat(elsewhere.resolve("member")).isDirectory();
     }
 
-    /** Two processes would write the same log, as the link is copied and not what it leads to. */
+    /** A copy has the symlink and not its target, so two processes would write the same log. */
     @Test
     void aCopyIsRefusedWhileItsLogIsInUse() throws Exception {
         Optional<Path> disk = Optional.of(directory.resolve("disk"));
@@ -173,7 +173,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aLogWithinItMovesWithIt() throws Exception {
+    void logInsideTheDirectoryMovesWithIt() throws Exception {
         Path data = directory.resolve("data");
         openWithLog(data, Optional.of(data.resolve("wal")));
 
@@ -184,9 +184,9 @@ class DataDirectoryTest {
                 .isEqualTo(moved.toRealPath().resolve("wal/7"));
     }
 
-    /** Else it would be taken for the data of an etcd at the next start. */
+    /** Otherwise the next start would mistake the log for etcd data. */
     @Test
-    void aLogWhereEtcdHasItByDefaultStaysWhereItIsHere() throws Exception {
+    void etcdsDefaultWalDirKeepsOurDefaultLogLocation() throws Exception {
         for (int start = 0; start < 2; start++) {
             openWithLog(directory, Optional.of(directory.resolve("member/wal")));
         }
@@ -195,7 +195,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void theLogOfAMemberThatIsGoneIsNotTakenUp() throws Exception {
+    void logOfAFormerMemberIsNotReused() throws Exception {
         Path left = Files.createDirectories(directory.resolve("disk/7"));
         Files.createFile(left.resolve("0000000000000001.log"));
         Path data = directory.resolve("data");

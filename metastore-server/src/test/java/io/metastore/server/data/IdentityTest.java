@@ -16,7 +16,7 @@ class IdentityTest {
     Path directory;
 
     @Test
-    void noFlippedBitAndNoCutMakesAnotherOfIt() throws Exception {
+    void bitFlipsAndTruncationNeverYieldAnotherIdentity() throws Exception {
         try (DataDirectory data = DataDirectory.open(directory)) {
             IDENTITY.write(data);
             assertThat(Identity.read(data)).isEqualTo(IDENTITY);
@@ -33,7 +33,7 @@ class IdentityTest {
     }
 
     @Test
-    void oneWithoutAChecksumIsRead() throws Exception {
+    void identityWithoutAChecksumIsRead() throws Exception {
         try (DataDirectory data = DataDirectory.open(directory)) {
             Files.writeString(
                     data.identityFile(), "format=2\ncluster-id=789b9d9e8567f494\nmember-id=3bfaabbde0bc4e90\n");

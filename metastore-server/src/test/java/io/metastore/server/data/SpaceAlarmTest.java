@@ -62,7 +62,7 @@ class SpaceAlarmTest {
         }
     }
 
-    /** Each time would be an entry of the log, and a line: on a disk that is full. */
+    /** Each repetition would write a Raft entry and a log line to a full disk. */
     @Test
     void isRaisedOnceHoweverManyPutsAreRefused() {
         refusePuts(10);
@@ -88,9 +88,9 @@ class SpaceAlarmTest {
         assertThat(commands).hasSize(2);
     }
 
-    /** The disk may have been full at the start already, or when nobody led. */
+    /** The disk may have filled up before the start, or while there was no leader. */
     @Test
-    void isRaisedForAFullDiskThoughNobodyWritesHere() {
+    void isRaisedForAFullDiskWithoutLocalWrites() {
         alarm.follow();
         assertThat(commands).as("with room").isEmpty();
 
@@ -109,7 +109,7 @@ class SpaceAlarmTest {
     }
 
     @Test
-    void isTriedAgainWhenItWasNotAgreedOn() {
+    void isRetriedIfItWasNotCommitted() {
         refusePuts(1);
         submitted.get(0).completeExceptionally(new IllegalStateException("no leader"));
 

@@ -17,11 +17,11 @@ public final class NameServer implements AutoCloseable {
     private static final int SRV = 33;
     private static final int PTR = 12;
     private static final int INTERNET = 1;
-    /** Of a response to a question that asked for recursion. */
+    /** Header flags of a response to a recursive query. */
     private static final int FLAGS = 0x8180;
 
     private static final int NO_SUCH_NAME = 3;
-    /** Where the question has it. */
+    /** A compression pointer to the name in the question. */
     private static final int SAME_NAME = 0xc000 + HEADER_BYTES;
 
     private final Map<String, List<String>> places;

@@ -43,7 +43,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void aFullFileIsSetAsideUnderItsTime() throws Exception {
+    void fullFileIsRotatedToATimestampedName() throws Exception {
         try (RotatingFile file = open(new LogRotation(10, 0, 0, false, false))) {
             write(file, "123456\n");
             write(file, "abcdef\n");
@@ -56,7 +56,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void aNewFileIsItsOwnersAlone() throws Exception {
+    void newFileIsOwnerOnly() throws Exception {
         assumeThat(directory.getFileSystem().supportedFileAttributeViews()).contains("posix");
         try (RotatingFile file = open(new LogRotation(10, 0, 0, false, true))) {
             write(file, "123456\n");
@@ -68,7 +68,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void theNextFileIsReadByWhoMayReadTheOneBefore() throws Exception {
+    void rotationPreservesPermissions() throws Exception {
         assumeThat(directory.getFileSystem().supportedFileAttributeViews()).contains("posix");
         Files.writeString(directory.resolve("etcd.log"), "123456789\n");
         Files.setPosixFilePermissions(directory.resolve("etcd.log"), PosixFilePermissions.fromString("rw-r-----"));
@@ -98,7 +98,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void linesThatAreWrittenTogetherAreWholeInTheirFiles() throws Exception {
+    void batchedLinesAreNotSplitAcrossFiles() throws Exception {
         LogRotation rotation = new LogRotation(500_000, 0, 0, false, false);
         StringBuilder lines = new StringBuilder();
         try (RotatingFile file = open(rotation)) {
@@ -119,7 +119,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void aThreadThatIsInterruptedWritesAsOthersDo() throws Exception {
+    void interruptedThreadCanWrite() throws Exception {
         try (RotatingFile file = open(new LogRotation(100, 0, 0, false, false))) {
             Thread.currentThread().interrupt();
             try {
@@ -134,7 +134,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void aFileThatIsThereIsGoneOnWith() throws Exception {
+    void appendsToAnExistingFile() throws Exception {
         Files.writeString(directory.resolve("etcd.log"), "123456789\n");
         try (RotatingFile file = open(new LogRotation(10, 0, 0, false, false))) {
             write(file, "a\n");
@@ -144,7 +144,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void aFileThatSomebodyRemovedIsBegunAnewWhenItWouldBeFull() throws Exception {
+    void deletedFileIsRecreatedAtRotation() throws Exception {
         try (RotatingFile file = open(new LogRotation(10, 0, 0, false, false))) {
             write(file, "123456\n");
             Files.delete(directory.resolve("etcd.log"));
@@ -156,7 +156,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void whatIsTooOldOrTooMuchIsDeleted() throws Exception {
+    void expiredAndExcessFilesAreDeleted() throws Exception {
         Files.writeString(directory.resolve("etcd-2026-01-01T00-00-00.000.log"), "old");
         Files.writeString(directory.resolve("etcd-backup.log"), "not ours");
         try (RotatingFile file = open(new LogRotation(2, 20, 2, false, false))) {
@@ -174,7 +174,7 @@ class RotatingFileTest {
     }
 
     @Test
-    void whatIsSetAsideIsCompressedWhereAskedFor() throws Exception {
+    void rotatedFilesAreCompressedIfConfigured() throws Exception {
         try (RotatingFile file = open(new LogRotation(2, 0, 0, false, true))) {
             write(file, "a\n");
             write(file, "b\n");

@@ -23,12 +23,12 @@ import io.netty.handler.codec.http.HttpVersion;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Long requests of many clients, who take their time. */
+/** Tests the memory limit for large requests from many slow clients. */
 @Timeout(20)
 class BodyMemoryTest {
     private static final int KIB = 1 << 10;
 
-    /** Takes requests and does not answer. */
+    /** Accepts requests and never responds. */
     private static final Channel SILENT = new Channel() {
         @Override
         public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
@@ -74,7 +74,7 @@ class BodyMemoryTest {
     }
 
     @Test
-    void togetherTheyHaveABound() {
+    void incompleteBodiesShareOneLimit() {
         EmbeddedChannel first = begin();
         EmbeddedChannel second = begin();
         assertThat(first.outboundMessages()).isEmpty();
@@ -88,7 +88,7 @@ class BodyMemoryTest {
         assertThat(begin().outboundMessages()).isEmpty();
     }
 
-    /** A WebSocket on which 100 KiB have come of a frame of 200. */
+    /** Opens a WebSocket that has received 100 KiB of a 200 KiB frame. */
     private EmbeddedChannel beginFrame() {
         EmbeddedChannel connection = new EmbeddedChannel(new HttpServerCodec(), new GatewayHandler(parts));
         String upgrade = "GET /v3/watch HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
@@ -117,9 +117,9 @@ class BodyMemoryTest {
         assertThat(beginFrame().isOpen()).isTrue();
     }
 
-    /** However long its answer takes, and the next request of its connection. */
+    /** The release waits neither for the response nor for the connection's next request. */
     @Test
-    void oneThatIsWholeTakesNoRoom() {
+    void completeRequestReleasesItsMemory() {
         for (int i = 0; i < 5; i++) {
             EmbeddedChannel connection = begin();
             connection.writeInbound(new DefaultLastHttpContent(Unpooled.copiedBuffer("\"}", US_ASCII)));

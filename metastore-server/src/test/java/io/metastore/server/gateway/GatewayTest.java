@@ -32,7 +32,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls through the gateway of a member in this JVM. What the answers look like is compared with etcd in DifferentialIT. */
+/** Tests the gateway of an embedded member. DifferentialIT compares the response format with etcd's. */
 @Timeout(60)
 @Tag("member")
 class GatewayTest {
@@ -70,7 +70,7 @@ class GatewayTest {
     }
 
     @Test
-    void whatIsPutIsReadOnTheSameConnection() throws Exception {
+    void putAndGetShareAConnection() throws Exception {
         try (RawHttp http = connect()) {
             Answer put = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
             assertThat(put.status()).isEqualTo(200);
@@ -85,7 +85,7 @@ class GatewayTest {
     }
 
     @Test
-    void requestsThatDoNotWaitAreAnsweredInOrder() throws Exception {
+    void pipelinedRequestsGetResponsesInOrder() throws Exception {
         try (RawHttp http = connect()) {
             StringBuilder all = new StringBuilder();
             for (int i = 0; i < 50; i++) {
@@ -107,7 +107,7 @@ class GatewayTest {
     }
 
     @Test
-    void aWatchGoesOnThoughItsRequestsHaveEnded() throws Exception {
+    void watchContinuesAfterItsRequestBodyEnds() throws Exception {
         try (RawHttp watch = connect();
                 RawHttp writer = connect()) {
             watch.send("POST", "/v3/watch", Map.of(), WATCH.getBytes(UTF_8));
@@ -122,10 +122,10 @@ class GatewayTest {
         }
     }
 
-    /** Nothing else finds out that the client of a watch without events is gone. */
+    /** Nothing else detects that the client of an idle watch is gone. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void portsOfHttpHaveTheKernelAskWhetherAClientIsStillThere() throws Exception {
+    void httpPortsEnableTcpKeepalive() throws Exception {
         server.close();
         int port = FreePorts.next();
         start(Map.of(Flag.LISTEN_CLIENT_HTTP_URLS, "http://127.0.0.1:" + port));
@@ -138,7 +138,7 @@ class GatewayTest {
         }
     }
 
-    /** Whether a connection that was accepted at the port has the timer of keepalive, which is number 2 (proc(5)). */
+    /** Returns whether a connection accepted on the port has the keepalive timer, number 2 in proc(5). */
     private static boolean isAskedAfter(int port) {
         String accepted = "\\s*\\d+: \\p{XDigit}+:%04X \\S+ 01 \\S+ 02:.*".formatted(port);
         for (String table : new String[] {"/proc/net/tcp", "/proc/net/tcp6"}) {
@@ -154,7 +154,7 @@ class GatewayTest {
     }
 
     @Test
-    void requestsOfAStreamAreTakenAsTheyComeIn() throws Exception {
+    void streamRequestsAreProcessedAsTheyArrive() throws Exception {
         try (RawHttp http = connect()) {
             http.sendRaw("POST /v3/lease/keepalive HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
                     .getBytes(ISO_8859_1));
@@ -197,7 +197,7 @@ class GatewayTest {
     }
 
     @Test
-    void whoIsElectedIsToldToObservers() throws Exception {
+    void observersReceiveTheElectedLeader() throws Exception {
         try (RawHttp observer = connect();
                 RawHttp candidate = connect()) {
             candidate.post("/v3/election/campaign", "{\"name\":\"ZQ==\",\"value\":\"YQ==\"}");
@@ -208,7 +208,7 @@ class GatewayTest {
     }
 
     @Test
-    void whoGoesAwayWhileWaitingForALockNoLongerStandsInLine() throws Exception {
+    void disconnectedLockWaiterLeavesTheQueue() throws Exception {
         String locks =
                 "{\"key\":\"%s\",\"range_end\":\"%s\",\"count_only\":true}".formatted(base64("l/"), base64("l0"));
         try (RawHttp http = connect()) {
@@ -235,7 +235,7 @@ class GatewayTest {
     }
 
     @Test
-    void aReaderThatDoesNotReadIsToldEverythingWhenItDoes() throws Exception {
+    void stalledReaderReceivesEverythingWhenItResumes() throws Exception {
         String value = base64("x".repeat(30_000));
         try (RawHttp watch = connect();
                 RawHttp writer = connect()) {
@@ -278,7 +278,7 @@ class GatewayTest {
         }
     }
 
-    /** Answers root's token. */
+    /** Enables auth and returns root's token. */
     private static String enableAuth(RawHttp http) throws IOException {
         http.post("/v3/auth/user/add", "{\"name\":\"root\",\"password\":\"p\"}");
         http.post("/v3/auth/role/add", "{\"name\":\"root\"}");
@@ -288,9 +288,9 @@ class GatewayTest {
         return login.body().replaceAll(".*\"token\":\"([^\"]+)\".*", "$1");
     }
 
-    /** Browsers send no other headers with one. */
+    /** Browsers cannot set other headers on a WebSocket. */
     @Test
-    void ofAWebSocketATokenIsTakenFromItsProtocolOrACookie() throws Exception {
+    void webSocketTokenComesFromItsProtocolOrACookie() throws Exception {
         String token;
         try (RawHttp http = connect()) {
             token = enableAuth(http);
@@ -316,7 +316,7 @@ class GatewayTest {
     }
 
     @Test
-    void bodiesHaveABound() throws Exception {
+    void bodySizeIsLimited() throws Exception {
         try (RawHttp http = connect()) {
             Answer large = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"" + "QUJD".repeat(800_000) + "\"}");
             assertThat(large.status()).isEqualTo(429);
@@ -329,7 +329,7 @@ class GatewayTest {
         }
     }
 
-    /** What follows cannot be read, so whoever asked next would wait for an answer. */
+    /** The remaining input cannot be parsed, so the next request would never get a response. */
     @Test
     void aBodyThatIsMalformedIsRefusedAndEndsItsConnection() throws Exception {
         String rest = " /v3/auth/status HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nno length\r\n";
@@ -364,9 +364,9 @@ class GatewayTest {
         return RawWebSocket.upgrade(http, "/v3/watch", "Sec-WebSocket-Protocol: Bearer, token");
     }
 
-    /** Browsers tell their programs of a connection that broke where the close of theirs is not answered. */
+    /** Browsers report a broken connection if their close frame is not acknowledged. */
     @Test
-    void whoClosesAWebSocketIsAnswered() throws Exception {
+    void webSocketCloseIsAcknowledged() throws Exception {
         try (RawHttp http = connect()) {
             upgrade(http);
             byte[] goingAway = {(byte) 0x88, (byte) 0x82, 0, 0, 0, 0, 3, (byte) 0xe9}; // masked with zeros
@@ -378,9 +378,11 @@ class GatewayTest {
         }
     }
 
-    /** Else whoever asks next on the connection, behind a proxy perhaps somebody else, would get the wrong answer. */
+    /**
+     * Otherwise the next request on the connection, possibly from another client of a proxy, gets the wrong response.
+     */
     @Test
-    void aWebSocketThatIsRefusedIsAnsweredOnce() throws Exception {
+    void rejectedWebSocketGetsOneResponse() throws Exception {
         try (RawHttp http = connect()) {
             assertThat(http.post("/v3/nothing", "{}").status()).isEqualTo(404);
             String request = "GET /v3/watch HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n";
@@ -430,7 +432,7 @@ class GatewayTest {
     }
 
     @Test
-    void withoutTheGatewayNothingIsThere() throws Exception {
+    void disabledGatewayServesNoRoutes() throws Exception {
         server.close();
         start(Map.of(Flag.ENABLE_GRPC_GATEWAY, "false"));
         try (RawHttp http = connect()) {

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Any body is refused, or is a request that comes back as it went; the same whether it arrives at once or byte by byte. */
+/** Every body must be rejected or survive a round trip, whether it arrives at once or byte by byte. */
 class JsonFuzzTest {
 
     private static final Message PROTOTYPE = TxnRequest.getDefaultInstance();

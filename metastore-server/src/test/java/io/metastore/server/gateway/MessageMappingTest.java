@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** JSON to messages and back. The refusals, word for word, are those that an etcd 3.7.3 gave to the same bodies. */
+/** Tests JSON conversion in both directions. The error texts are those of etcd 3.7.3 for the same bodies. */
 class MessageMappingTest {
     private static final MessageShape.Shapes SHAPES = new MessageShape.Shapes();
 
@@ -57,7 +57,7 @@ class MessageMappingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"5", "\"5\"", "5.0", "5e0", "50e-1", "\"5.0\"", "0.5e1", "\"500E-2\"", "\"5{}\""})
-    void aWholeNumberMayBeWrittenInManyWays(String number) throws Exception {
+    void integersHaveSeveralNotations(String number) throws Exception {
         assertThat(range("{\"limit\":" + number + "}").getLimit()).isEqualTo(5);
     }
 
@@ -80,7 +80,7 @@ class MessageMappingTest {
                 "1e2147483647",
                 "1e-2147483648"
             })
-    void whatIsNoWholeNumberOfSixtyFourBitsIsRefused(String number) {
+    void rejectsValuesThatAreNot64BitIntegers(String number) {
         assertThatThrownBy(() -> range("{\"limit\":" + number + "}"))
                 .isInstanceOf(JsonException.class)
                 .hasMessageStartingWith("proto: (line 1:10): invalid value for int64 field limit: " + number.charAt(0));
@@ -105,14 +105,14 @@ class MessageMappingTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"Z", "Zm9v=", "====", "Zg==Zg==", "/-8=", "%", "Zm8==", "\u00e9", "Zg="})
-    void otherTextIsNoBase64(String text) {
+    void rejectsInvalidBase64(String text) {
         assertThatThrownBy(() -> range("{\"key\":\"" + text + "\"}"))
                 .isInstanceOf(JsonException.class)
                 .hasMessage("proto: (line 1:8): invalid value for bytes field key: \"" + text + "\"");
     }
 
     @Test
-    void enumsAreReadByNameOrNumberAndUnknownNamesPassedOver() throws Exception {
+    void enumsAreReadByNameOrNumberAndUnknownNamesIgnored() throws Exception {
         assertThat(range("{\"sort_order\":\"DESCEND\",\"sortTarget\":4}"))
                 .isEqualTo(RangeRequest.newBuilder()
                         .setSortOrder(RangeRequest.SortOrder.DESCEND)
@@ -127,7 +127,7 @@ class MessageMappingTest {
     }
 
     @Test
-    void unknownFieldsAndNullsArePassedOver() throws Exception {
+    void unknownFieldsAndNullsAreIgnored() throws Exception {
         assertThat(
                         range(
                                 "{\"x\":{\"a\":[1,{\"b\":null}],\"c\":\"\\ud83d\\ude00\"},\"limit\":null,\"[e]\":1,\"rangeEnd\":\"YQ\"}"))
@@ -138,7 +138,7 @@ class MessageMappingTest {
     }
 
     @Test
-    void whatFollowsTheFirstValueIsNotRead() throws Exception {
+    void inputAfterTheFirstValueIsIgnored() throws Exception {
         assertThat(range("{\"limit\":1} trailing").getLimit()).isEqualTo(1);
         assertThat(range("{\"limit\":1}}").getLimit()).isEqualTo(1);
     }
@@ -173,18 +173,18 @@ class MessageMappingTest {
                 "{\"sort_order\":2147483648} # proto: (line 1:15): invalid value for enum field sortOrder: 2147483648",
                 "{\"a\":\"\\ud800......\"} # proto: syntax error (line 1:6): invalid escape code \"......\" in string"
             })
-    void whatIsMalformedIsRefusedInGosWords(String json, String message) {
+    void malformedJsonIsRejectedWithGosMessages(String json, String message) {
         assertThatThrownBy(() -> range(json)).isInstanceOf(JsonException.class).hasMessage(message);
     }
 
     @Test
-    void placesAreCountedInLinesAndCharacters() {
+    void positionsAreCountedInLinesAndCharacters() {
         assertThatThrownBy(() -> range("\n {\"\u00e9\":1,\n \"\u00e9\u00e9\":2, \"key\":5}"))
                 .hasMessage("proto: (line 2:16): invalid value for bytes field key: 5");
     }
 
     @Test
-    void whatIsNoUnicodeIsRefused() {
+    void rejectsInvalidUnicode() {
         byte[] json = {'{', '"', 'a', '"', ':', '"', (byte) 0xc0, (byte) 0x80, '"', '}'};
         assertThatThrownBy(() -> read(RangeRequest.getDefaultInstance(), json))
                 .hasMessage("proto: syntax error (line 1:6): invalid UTF-8 in string");
@@ -216,7 +216,7 @@ class MessageMappingTest {
     }
 
     @Test
-    void valuesAreTakenApartHoweverTheyComeIn() throws Exception {
+    void valuesAreSplitRegardlessOfChunking() throws Exception {
         byte[] json = " {\"limit\":1}\n{\"limit\":2}[{}]7 \"a\\\"b\"null".getBytes(UTF_8);
         JsonValues values = new JsonValues();
         StringBuilder found = new StringBuilder();
@@ -266,7 +266,7 @@ class MessageMappingTest {
     }
 
     @Test
-    void randomTransactionsAreReadFromWhatProtobufWritesAndFromWhatWeWrite() throws Exception {
+    void randomTransactionsAreParsedFromProtobufsJsonAndOurs() throws Exception {
         long seed = Long.getLong("seed", System.nanoTime());
         System.out.println("MessageMappingTest seed " + seed);
         Random random = new Random(seed);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Large answers, to clients that do not take them at once. */
+/** Tests the memory limit for large responses to slow clients. */
 @Timeout(20)
 class ResponseMemoryTest {
     private static final int MIB = 1 << 20;
@@ -71,7 +71,7 @@ class ResponseMemoryTest {
         service.shutdownNow();
     }
 
-    /** Takes its answer when the test says so. */
+    /** Reads its response only when the test triggers it. */
     private static final class Client implements ResponseSink {
         final ChannelPromise taken = new DefaultChannelPromise(new EmbeddedChannel(), ImmediateEventExecutor.INSTANCE);
         int largestBuffer = Integer.MAX_VALUE;
@@ -120,7 +120,7 @@ class ResponseMemoryTest {
         stored = response.build();
     }
 
-    /** Its answer has come when there is a task for the event loop. */
+    /** Starts a call. Its response has arrived once the event loop has a task. */
     private GatewayCall call(Client client) {
         GatewayCall call =
                 new GatewayCall(parts, routes.at("/v3/kv/range"), CallHeaders.ofToken(null), client, loop::add);
@@ -137,7 +137,7 @@ class ResponseMemoryTest {
     }
 
     @Test
-    void answersThatAreNotTakenLeaveNoRoomForOthers() throws Exception {
+    void unreadResponsesExhaustTheMemoryLimit() throws Exception {
         store(1, 3 * MIB);
         Client slow = ask();
         assertThat(slow.answer).startsWith("{\"kvs\":[{\"key\":\"azA=\",\"value\":\"AAAA");
@@ -148,7 +148,7 @@ class ResponseMemoryTest {
     }
 
     @Test
-    void whatTakesMoreThanThereIsIsRefusedAsGrpcGoDoes() throws Exception {
+    void oversizedResponseIsRejectedAsInGrpcGo() throws Exception {
         String refusal =
                 ".*\"grpc: trying to send message larger than max \\(\\d+ vs\\. 8388608\\); .*--memory-budget\\)\"}";
         store(1, 4 * MIB);
@@ -160,7 +160,7 @@ class ResponseMemoryTest {
     }
 
     @Test
-    void whoGoesAwayBeforeHisAnswerTakesNoRoom() throws Exception {
+    void clientThatDisconnectsBeforeItsResponseHoldsNoMemory() throws Exception {
         store(1, 3 * MIB);
         GatewayCall call = call(new Client());
         Runnable end = loop.take();
@@ -171,7 +171,7 @@ class ResponseMemoryTest {
     }
 
     @Test
-    void anAnswerWithoutRoomForItsJsonIsRefused() throws Exception {
+    void responseIsRejectedIfItsJsonDoesNotFitInMemory() throws Exception {
         store(1, 3 * MIB);
         Client client = new Client();
         client.largestBuffer = MIB;

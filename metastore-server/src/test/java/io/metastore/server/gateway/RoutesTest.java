@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** No annotated method is forgotten: the proto files themselves are asked. */
+/** Checks the routes against the proto files, so that no annotated method is missed. */
 @Timeout(60)
 @Tag("member")
 class RoutesTest {
@@ -68,9 +68,9 @@ class RoutesTest {
                         annotated().stream().map(Annotated::path).toList());
     }
 
-    /** It takes long, and each member of a process has the same. */
+    /** Building the routes is slow, and they are the same for all members in a process. */
     @Test
-    void theyAreMadeOnce() {
+    void routesAreBuiltOnce() {
         assertThat(Routes.ofEtcd()).isSameAs(Routes.ofEtcd());
     }
 
@@ -84,7 +84,7 @@ class RoutesTest {
             String endpoint = server.clientEndpoints().get(0);
             for (Annotated each : annotated()) {
                 try (RawHttp http = new RawHttp(endpoint)) {
-                    // Those that would wait for something are over soon.
+                    // Calls that would block time out quickly.
                     RawHttp.Answer answer =
                             http.exchange("POST", each.path(), Map.of("Grpc-Timeout", "300m"), "{}".getBytes(UTF_8));
                     assertThat(answer.body())

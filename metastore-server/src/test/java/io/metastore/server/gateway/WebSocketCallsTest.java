@@ -24,7 +24,7 @@ class WebSocketCallsTest {
     }
 
     @Test
-    void whoDoesNotReadIsNotAnsweredEachPing() {
+    void stalledClientDoesNotGetAPongForEveryPing() {
         connection.writeInbound(new PingWebSocketFrame());
         assertThat(connection.outboundMessages()).hasSize(1);
 
@@ -34,9 +34,9 @@ class WebSocketCallsTest {
         assertThat(connection.outboundMessages()).hasSize(1);
     }
 
-    /** What no handler takes is logged with its whole stack, and anybody could fill the log. */
+    /** Unhandled exceptions are logged with a stack trace, so any client could flood the log. */
     @Test
-    void aConnectionThatBreaksIsClosedWithoutAWord() {
+    void brokenConnectionIsClosedSilently() {
         connection.pipeline().fireExceptionCaught(new IOException("Connection reset by peer"));
 
         connection.checkException();

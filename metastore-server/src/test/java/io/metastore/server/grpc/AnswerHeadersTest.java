@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("member")
 class AnswerHeadersTest {
     @Test
-    void answersDoNotTellWhichCompressionIsRead(@TempDir Path directory) throws Exception {
+    void responsesDoNotAdvertiseAcceptedEncodings(@TempDir Path directory) throws Exception {
         AtomicReference<Metadata> headers = new AtomicReference<>();
         AtomicReference<Metadata> trailers = new AtomicReference<>();
         try (EmbeddedMember member = EmbeddedMember.start(directory, StorageEngine.MEMORY)) {

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the audit log tells of the calls of real clients, and what it never does. */
+/** Checks what the audit log records and omits for calls from real clients. */
 @Timeout(60)
 @Tag("member")
 class AuditTest {
@@ -83,7 +83,7 @@ class AuditTest {
         member.close();
     }
 
-    /** The first line with all of the parts, when it is written. */
+    /** Waits for the first line that contains all the given strings. */
     private String line(String... parts) throws Exception {
         Eventually.await(
                 Duration.ofSeconds(10),
@@ -105,7 +105,7 @@ class AuditTest {
     }
 
     @Test
-    void tellsKeysRevisionAndResultOfKvCalls() throws Exception {
+    void logsKeysRevisionAndResultOfKvCalls() throws Exception {
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(network);
         var put = kv.put(PutRequest.newBuilder(put("a"))
                 .setKey(ByteString.copyFrom(new byte[] {'a', '"', '\\', 0, (byte) 0xff}))
@@ -139,7 +139,7 @@ class AuditTest {
     }
 
     @Test
-    void tellsAllOperationsOfATransaction() throws Exception {
+    void logsAllOperationsOfATransaction() throws Exception {
         var done = KVGrpc.newBlockingStub(network)
                 .txn(TxnRequest.newBuilder()
                         .addCompare(Compare.newBuilder()
@@ -161,7 +161,7 @@ class AuditTest {
     }
 
     @Test
-    void tellsWhoWasAllowedAndWhoWasNotButNoSecret() throws Exception {
+    void logsAllowedAndDeniedUsersButNoSecrets() throws Exception {
         AuthFixture users = new AuthFixture(network).setUp().enable();
         String token = users.token("alice", AuthFixture.ALICE_PASSWORD);
         Channel alice = users.as(token);
@@ -217,7 +217,7 @@ class AuditTest {
     }
 
     @Test
-    void tellsTheBeginningAndTheEndOfWatches() throws Exception {
+    void logsTheStartAndEndOfWatches() throws Exception {
         Collected<WatchResponse> answers = new Collected<>(new LinkedBlockingQueue<>());
         StreamObserver<WatchRequest> watch = WatchGrpc.newStub(network).watch(answers);
         watch.onNext(WatchRequest.newBuilder()
@@ -245,7 +245,7 @@ class AuditTest {
     }
 
     @Test
-    void aKeepAliveIsToldOnceNotForEachBeat() throws Exception {
+    void keepAliveIsLoggedOnceNotPerRenewal() throws Exception {
         long lease = LeaseGrpc.newBlockingStub(network)
                 .leaseGrant(
                         LeaseGrantRequest.newBuilder().setID(0xabc).setTTL(60).build())
@@ -270,7 +270,7 @@ class AuditTest {
     }
 
     @Test
-    void aCallThroughTheGatewayIsItsClientsWhateverItSays() throws Exception {
+    void gatewayCallIsAttributedToItsRealClient() throws Exception {
         String endpoint = member.server().clientEndpoints().get(0);
         try (RawHttp http = new RawHttp(endpoint)) {
             byte[] put = "{\"key\":\"YQ==\",\"value\":\"c2VjcmV0\"}".getBytes(UTF_8);
@@ -292,7 +292,7 @@ class AuditTest {
     }
 
     @Test
-    void whatALockDoesIsItsClients() throws Exception {
+    void lockOperationsAreAttributedToTheirClient() throws Exception {
         var locked = LockGrpc.newBlockingStub(network)
                 .lock(LockRequest.newBuilder().setName(copyFromUtf8("l")).build());
         assertThat(locked.hasHeader()).isTrue();
@@ -302,14 +302,14 @@ class AuditTest {
     }
 
     @Test
-    void whatIsCalledInProcessIsThePrograms() throws Exception {
+    void inProcessCallsAreAttributedToTheApplication() throws Exception {
         var put = KVGrpc.newBlockingStub(member.channel()).put(put("p"));
         assertThat(put.hasHeader()).isTrue();
         assertThat(line("KV/Put")).contains("\"remote\":\"in-process\",").doesNotContain("via");
     }
 
     @Test
-    void aRangeInPartsIsToldOnce() throws Exception {
+    void rangeStreamIsLoggedOnce() throws Exception {
         var put = KVGrpc.newBlockingStub(network).put(put("s"));
         KVGrpc.newBlockingStub(network)
                 .rangeStream(RangeRequest.newBuilder().setKey(copyFromUtf8("s")).build())
@@ -322,7 +322,7 @@ class AuditTest {
     }
 
     @Test
-    void aRefusedRequestIsItsUsersToo() throws Exception {
+    void rejectedRequestIsAttributedToItsUser() throws Exception {
         AuthFixture users = new AuthFixture(network).setUp().enable();
         Channel alice = users.as(users.token("alice", AuthFixture.ALICE_PASSWORD));
         assertThat(AuthFixture.failure(() -> AuthFixture.put(alice, ""))).contains("key is not provided");
@@ -333,9 +333,9 @@ class AuditTest {
         assertThat(line("\"key\":\"off\"")).contains("\"user\":\"\"");
     }
 
-    /** A record begins with the headers of a call, and its client may think before it asks. */
+    /** An audit record starts with the call's headers, but the client may send the request much later. */
     @Test
-    void aRangeIsTimedFromItsRequestOn() throws Exception {
+    void rangeIsTimedFromTheArrivalOfItsRequest() throws Exception {
         String endpoint = member.server().clientEndpoints().get(0);
         RangeRequest get = RangeRequest.newBuilder().setKey(copyFromUtf8("r")).build();
         var connected = KVGrpc.newBlockingStub(member.channel()).range(get);

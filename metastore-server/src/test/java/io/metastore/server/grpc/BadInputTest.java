@@ -67,7 +67,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is wrong is told with etcd's code and text, over a real connection, and the next request is served. */
+/** Checks over a real connection that bad input gets etcd's error code and text, and that the next request succeeds. */
 @Timeout(60)
 @Tag("member")
 class BadInputTest {
@@ -232,7 +232,7 @@ class BadInputTest {
     }
 
     @Test
-    void deepNestingIsAnsweredNotFollowed() {
+    void deepNestingIsRejected() {
         TxnRequest nested = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("k", "v")))
                 .build();
@@ -247,9 +247,9 @@ class BadInputTest {
         kv.put(put("k", "v"));
     }
 
-    /** A call that is given up resets its stream; the connection, on which others wait too, stays. */
+    /** A canceled call resets its stream. The connection must stay open for the other calls. */
     @Test
-    void clientsThatGiveUpManyCallsKeepTheirConnection() throws Exception {
+    void clientsThatCancelManyCallsKeepTheirConnection() throws Exception {
         WatchCall other = WatchCall.open(channel);
         other.create("b");
         assertThat(other.next().getCreated()).isTrue();
@@ -280,7 +280,7 @@ class BadInputTest {
     }
 
     @Test
-    void revisionsThatAreNotThere() {
+    void unavailableRevisions() {
         MaintenanceGrpc.MaintenanceBlockingStub maintenance = MaintenanceGrpc.newBlockingStub(channel);
         refused(
                 () -> maintenance.hashKV(
@@ -300,13 +300,13 @@ class BadInputTest {
         "etcdserverpb.Undo/Everything, unknown service etcdserverpb.Undo",
         "grpc.health.v1.Health/List, unknown method List for service grpc.health.v1.Health"
     })
-    void whatIsNotServedIsSaidAsGrpcGoSaysIt(String method, String text) {
+    void unimplementedCallsFailAsInGrpcGo(String method, String text) {
         assertThatThrownBy(() -> call(method, new byte[0], CallOptions.DEFAULT))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessage("UNIMPLEMENTED: " + text);
     }
 
-    /** Any bytes to any method, as one request; there is no answer to be had. */
+    /** Sends raw bytes to a method as one request, and expects no response message. */
     private void call(String method, byte[] request, CallOptions options) {
         var unused = ClientCalls.blockingUnaryCall(
                 channel,
@@ -342,7 +342,7 @@ class BadInputTest {
         "v3lockpb.Lock/Lock, error unmarshalling request",
         "grpc.health.v1.Health/Check, error unmarshalling request"
     })
-    void whatIsNoMessageIsSaidToBeNoneAsGrpcGoSaysIt(String method, String text) {
+    void malformedMessageFailsAsInGrpcGo(String method, String text) {
         byte[] cutShort = {10, 5, 'a'};
 
         assertThatThrownBy(() -> call(method, cutShort, CallOptions.DEFAULT))
@@ -351,10 +351,10 @@ class BadInputTest {
         kv.put(put("k", "v"));
     }
 
-    /** Some ten thousand bytes on the wire; it is unpacked no further than the largest message goes. */
+    /** The message is tens of kilobytes on the wire. Decompression stops at the message size limit. */
     @ParameterizedTest
     @ValueSource(strings = {"etcdserverpb.KV/Put", "etcdserverpb.Watch/Watch", "etcdserverpb.Auth/UserAdd"})
-    void aMessageThatIsTooLargeWhenItIsUnpacked(String method) {
+    void messageTooLargeAfterDecompression(String method) {
         byte[] zeros = PutRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[16 << 20]))
                 .build()
@@ -379,7 +379,7 @@ class BadInputTest {
         AlarmRequest list = AlarmRequest.getDefaultInstance();
         assertThat(maintenance.alarm(list).getAlarms(0).getAlarm()).isEqualTo(AlarmType.NOSPACE);
         refused(() -> kv.put(put("small", "v")), EtcdError.NO_SPACE);
-        refused(() -> kv.put(put("", megabyte)), EtcdError.NO_SPACE); // before it is looked at
+        refused(() -> kv.put(put("", megabyte)), EtcdError.NO_SPACE); // before validation
         kv.range(RangeRequest.newBuilder().setKey(copyFromUtf8("k0")).build());
         long revision = kv.deleteRange(DeleteRangeRequest.newBuilder()
                         .setKey(ByteString.copyFrom(new byte[1]))
@@ -412,7 +412,7 @@ class BadInputTest {
     }
 
     @Test
-    void anIdentityOfANewerFormatOrADamagedOne(@TempDir Path other) throws Exception {
+    void newerOrCorruptIdentityFile(@TempDir Path other) throws Exception {
         Path identity = Files.createDirectories(other.resolve("member")).resolve("identity");
         Files.writeString(identity, "format=3\ncluster-id=1\nmember-id=1\n");
         assertThatThrownBy(() -> starting(other)).hasMessageContaining("newer version");

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients may have of a running member. Other machines are other addresses of the loopback device. */
+/** Tests the limits on clients. Other loopback addresses stand in for other machines. */
 @Timeout(60)
 @Tag("member")
 class ClientBoundsTest {
@@ -71,7 +71,7 @@ class ClientBoundsTest {
     }
 
     @Test
-    void anAddressHasOnlySoManyConnections() throws Exception {
+    void connectionsPerAddressAreLimited() throws Exception {
         needOtherAddresses();
         start(Flag.MAX_CONNECTIONS_PER_ADDRESS, 2);
         Socket first = connect(ONE);
@@ -87,7 +87,7 @@ class ClientBoundsTest {
     }
 
     @Test
-    void thereAreOnlySoManyLeases() throws Exception {
+    void numberOfLeasesIsLimited() throws Exception {
         start(Flag.MAX_LEASES, 2);
         grant(1);
         grant(2);
@@ -101,14 +101,14 @@ class ClientBoundsTest {
     }
 
     @Test
-    void zeroIsNoBound() throws Exception {
+    void zeroMeansUnlimited() throws Exception {
         start(Flag.MAX_LEASES, 0);
         assertThat(failure(() -> grant(1))).isEqualTo("OK");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whoGuessesPasswordsIsRefused(boolean overGateway) throws Exception {
+    void passwordGuessingIsRateLimited(boolean overGateway) throws Exception {
         needOtherAddresses();
         start(Flag.MAX_WRONG_PASSWORDS, 3);
         new AuthFixture(member.channel()).setUp().enable();
@@ -127,7 +127,7 @@ class ClientBoundsTest {
     }
 
     @Test
-    void aPasswordThatWasWrongIsRightOnceItIsTheUsers() throws Exception {
+    void rejectedPasswordWorksOnceItIsSet() throws Exception {
         needOtherAddresses();
         start(Flag.MAX_WRONG_PASSWORDS, 3);
         AuthFixture users = new AuthFixture(member.channel()).setUp().enable();
@@ -185,7 +185,7 @@ class ClientBoundsTest {
         }
     }
 
-    /** What root is told for a password. */
+    /** Returns a function from a password to the result of logging in as root. */
     private Function<String, String> logins(String from) {
         ManagedChannel channel = NettyChannelBuilder.forAddress(endpoint())
                 .usePlaintext()
@@ -200,7 +200,7 @@ class ClientBoundsTest {
         return password -> failure(() -> new AuthFixture(channel).token("root", password));
     }
 
-    /** By one who says that he is this machine. */
+    /** Logs in through the gateway, as a client that claims to be local. */
     private Function<String, String> gatewayLogins(String from) {
         return password -> {
             String body = "{\"name\":\"root\",\"password\":\"%s\"}".formatted(password);

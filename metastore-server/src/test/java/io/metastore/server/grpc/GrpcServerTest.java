@@ -48,12 +48,12 @@ class GrpcServerTest {
         }
     };
 
-    /** Nobody else asks a client over HTTP: its watches, and its place among the connections, would outlive it by hours. */
+    /** Nothing else probes an HTTP client, so its watches and connection slot would outlive it by hours. */
     @ParameterizedTest
     @EnumSource(
             value = Listener.Traffic.class,
             names = {"GRPC_AND_HTTP", "HTTP"})
-    void theSystemSoonAsksWhetherAQuietClientIsStillThere(Listener.Traffic traffic) throws Exception {
+    void tcpKeepaliveProbesIdleClientsSoon(Listener.Traffic traffic) throws Exception {
         assumeThat(Epoll.isAvailable()).as("what sets how soon").isTrue();
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
         GrpcServer.Settings settings = new GrpcServer.Settings(

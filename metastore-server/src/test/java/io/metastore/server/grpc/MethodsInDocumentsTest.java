@@ -28,9 +28,9 @@ class MethodsInDocumentsTest {
     private static final Pattern METHODS = Pattern.compile("\\| `[A-Z]\\w+/\\w+`.*");
     private static final Pattern WORD = Pattern.compile("`([^`]+)`");
 
-    /** Each method has its rows, and each option of its request is in one of them. */
+    /** Checks that the compatibility tables cover every method and request option. */
     @Test
-    void compatibilityTellsOfEveryOptionOfEveryMethod() throws Exception {
+    void compatibilityPageCoversEveryOptionOfEveryMethod() throws Exception {
         Map<String, List<String>> told = new TreeMap<>();
         for (String line : Files.readAllLines(Path.of("../docs/compatibility.md"))) {
             if (METHODS.matcher(line).matches()) {
@@ -71,7 +71,7 @@ class MethodsInDocumentsTest {
         return options;
     }
 
-    /** With those of messages in the request, unless they are requests of their own. */
+    /** Includes the fields of nested messages, unless these are requests themselves. */
     private static void addOptions(Descriptor message, Set<String> names, Set<Descriptor> requests) {
         for (FieldDescriptor field : message.getFields()) {
             names.add(field.getName());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever may read the log may not thereby act for a user. */
+/** Read access to the log must not allow impersonating a user. */
 @Timeout(60)
 @Tag("member")
 class SecretsInLogsTest {
@@ -49,7 +49,7 @@ class SecretsInLogsTest {
             AuthFixture users = new AuthFixture(channel).setUp().enable();
             token = users.token("alice", AuthFixture.ALICE_PASSWORD);
             AuthFixture.put(users.as(token), "a");
-            // What goes wrong is logged more readily than what works.
+            // Failures are more likely to be logged than successes.
             assertThat(AuthFixture.failure(() -> users.token("alice", "wrong-secret")))
                     .isNotEqualTo("OK");
             assertThat(AuthFixture.failure(() -> AuthFixture.put(users.as(token + "-forged"), "a")))

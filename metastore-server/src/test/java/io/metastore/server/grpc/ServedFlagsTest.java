@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What comes of flags that no other test sets. */
+/** Tests the effect of flags that no other test sets. */
 @Timeout(60)
 @Tag("member")
 class ServedFlagsTest {
@@ -75,7 +75,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void requestsAndTransactionsAreBoundedAsAsked() throws Exception {
+    void requestAndTransactionLimitsAreConfigurable() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.MAX_REQUEST_BYTES, "1000", Flag.MAX_TXN_OPS, "1"))) {
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(member.channel());
             TxnRequest one = TxnRequest.newBuilder()
@@ -93,7 +93,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void theLogIsKeptWhereAskedTo() throws Exception {
+    void walDirectoryIsConfigurable() throws Exception {
         Path disk = directory.resolve("disk");
         Map<Flag, String> there = Map.of(Flag.WAL_DIR, disk.toString());
         try (EmbeddedMember member = start(there)) {
@@ -121,7 +121,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void asManyLearnersAsAskedMayJoin() throws Exception {
+    void learnerLimitIsConfigurable() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.MAX_LEARNERS, "2"))) {
             ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(member.channel());
 
@@ -139,9 +139,9 @@ class ServedFlagsTest {
                 .build();
     }
 
-    /** As the first frame of a connection tells it, by which clients abide. */
+    /** The connection's first frame announces the limit, and clients obey it. */
     @Test
-    void aConnectionMayHaveAsManyStreamsAsAsked() throws Exception {
+    void streamLimitPerConnectionIsConfigurable() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.MAX_CONCURRENT_STREAMS, "7"))) {
             try (Socket socket = http2(member)) {
                 DataInputStream answer = new DataInputStream(socket.getInputStream());
@@ -158,7 +158,7 @@ class ServedFlagsTest {
         }
     }
 
-    /** A connection that has said that it speaks HTTP/2. */
+    /** Opens a connection and sends the HTTP/2 preface. */
     private static Socket http2(EmbeddedMember member) throws IOException {
         URI address = URI.create("x://" + member.server().clientEndpoints().get(0));
         Socket socket = new Socket(address.getHost(), address.getPort());
@@ -184,7 +184,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void clientsMayPingAsOftenAsAsked() throws Exception {
+    void minimumPingIntervalIsConfigurable() throws Exception {
         assertThat(answersToTenPings(Map.of())).contains(GO_AWAY);
         assertThat(answersToTenPings(Map.of(Flag.GRPC_KEEPALIVE_MIN_TIME, "0s")))
                 .filteredOn(type -> type == PING)
@@ -205,7 +205,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void historyIsCompactedByItselfWhereAskedTo() throws Exception {
+    void autoCompactionRunsIfEnabled() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.AUTO_COMPACTION_RETENTION, "100ms"))) {
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(member.channel());
             kv.put(put("a", 1));
@@ -223,7 +223,7 @@ class ServedFlagsTest {
 
     /** One and a half election timeouts, in whole heartbeats. */
     @Test
-    void theShortestLeaseIsAsElectionsAndHeartbeatsAreAskedFor() throws Exception {
+    void minimumLeaseTtlFollowsElectionTimeoutAndHeartbeat() throws Exception {
         Map<Flag, String> slow = Map.of(Flag.HEARTBEAT_INTERVAL, "1000", Flag.ELECTION_TIMEOUT, "5000");
         try (EmbeddedMember member = start(slow)) {
             assertThat(LeaseGrpc.newBlockingStub(member.channel())
@@ -234,7 +234,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void asManyEventLoopsServeAsAsked() throws Exception {
+    void eventLoopCountIsConfigurable() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.NAME, "loops", Flag.EVENT_LOOPS, "3"))) {
             for (int i = 0; i < 7; i++) {
                 ManagedChannel channel = member.connect();
@@ -249,7 +249,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void severalMembersListenOnOnePortWhereAskedTo() throws Exception {
+    void membersShareAPortIfConfigured() throws Exception {
         String url = "http://127.0.0.1:" + FreePorts.next();
         Map<Flag, String> alone = Map.of(Flag.LISTEN_CLIENT_URLS, url, Flag.ADVERTISE_CLIENT_URLS, url);
         Map<Flag, String> shared = new HashMap<>(alone);
@@ -264,7 +264,7 @@ class ServedFlagsTest {
     }
 
     @Test
-    void servicesDescribeThemselvesWhereAskedTo() throws Exception {
+    void reflectionIsServedIfEnabled() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.GRPC_REFLECTION, "true"))) {
             assertThat(services(member)).contains("etcdserverpb.KV", "v3lockpb.Lock", "grpc.health.v1.Health");
         }

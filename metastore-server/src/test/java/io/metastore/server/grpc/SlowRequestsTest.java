@@ -42,7 +42,7 @@ class SlowRequestsTest {
 
     private final ListAppender<ILoggingEvent> applies = new ListAppender<>();
     private final ListAppender<ILoggingEvent> calls = new ListAppender<>();
-    /** As the metrics have it in the end. */
+    /** The final value of the slow apply metric. */
     private double slowApplies;
 
     @BeforeEach
@@ -60,7 +60,7 @@ class SlowRequestsTest {
     }
 
     @Test
-    void aCallOverTheThresholdIsToldInEtcdsWords() throws Exception {
+    void slowCallIsLoggedWithEtcdsMessage() throws Exception {
         ask(Map.of(Flag.WARNING_UNARY_REQUEST_DURATION, "1ns")); // 0 stands for the default
 
         assertThat(told(applies)).isEmpty();
@@ -93,7 +93,7 @@ class SlowRequestsTest {
     }
 
     @Test
-    void whatIsSlowToApplyIsToldInEtcdsWords() throws Exception {
+    void slowApplyIsLoggedWithEtcdsMessage() throws Exception {
         ask(Map.of(Flag.WARNING_APPLY_DURATION, "0"));
 
         assertThat(slowApplies).isPositive();
@@ -112,7 +112,7 @@ class SlowRequestsTest {
     }
 
     @Test
-    void whatIsQuickIsNot() throws Exception {
+    void fastRequestIsNotLogged() throws Exception {
         ask(Map.of(Flag.WARNING_APPLY_DURATION, "1h", Flag.WARNING_UNARY_REQUEST_DURATION, "1h"));
 
         assertThat(slowApplies).isZero();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator is told of keys and clients, over HTTP and by the command. */
+/** Tests key and client statistics, over HTTP and from the command line. */
 @Timeout(60)
 @Tag("member")
 class StatsTest {
@@ -54,7 +54,7 @@ class StatsTest {
     }
 
     @Test
-    void prefixesAreToldWithKeysAndBytes() throws Exception {
+    void prefixesAreReportedWithKeysAndBytes() throws Exception {
         put("/a/x/1", "/a/x/2", "/a/y", "/b/\u00e9", "other");
 
         RawHttp.Answer answer = get("/metastore/stats/prefixes?depth=2&top=10");
@@ -76,7 +76,7 @@ class StatsTest {
     }
 
     @Test
-    void keysAndClientsAreToldWithTheirRequests() throws Exception {
+    void keysAndClientsAreReportedWithTheirRequests() throws Exception {
         put("/k", "/k", "/k");
         var unused = KVGrpc.newBlockingStub(network)
                 .range(RangeRequest.newBuilder().setKey(copyFromUtf8("/r")).build());
@@ -93,7 +93,7 @@ class StatsTest {
     }
 
     @Test
-    void clientsOfTheGatewayAreThemselves() throws Exception {
+    void gatewayClientsAreReportedWithTheirOwnAddress() throws Exception {
         try (RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
             assertThat(http.post("/v3/kv/range", "{\"key\":\"YQ==\"}").status()).isEqualTo(200);
         }
@@ -103,7 +103,7 @@ class StatsTest {
     }
 
     @Test
-    void withAuthOnlyRootIsTold() throws Exception {
+    void statsRequireRootWhenAuthIsEnabled() throws Exception {
         put("a1");
         AuthFixture auth = new AuthFixture(network).setUp().enable();
         String alice = auth.token("alice", AuthFixture.ALICE_PASSWORD);
@@ -129,7 +129,7 @@ class StatsTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() throws Exception {
+    void rejectsInvalidRequests() throws Exception {
         assertThat(get("/metastore/stats/prefixes?depth=0").body())
                 .isEqualTo("{\"code\":3,\"message\":\"depth: expected a number from 1 to 16, found '0'\"}");
         assertThat(get("/metastore/stats/prefixes?separator=").status()).isEqualTo(400);
@@ -139,7 +139,7 @@ class StatsTest {
     }
 
     @Test
-    void withoutSamplingOnlyPrefixesAreTold() throws Exception {
+    void withoutSamplingOnlyPrefixesAreReported() throws Exception {
         stop();
         start("0");
 
@@ -163,7 +163,7 @@ class StatsTest {
     }
 
     @Test
-    void theCommandShowsItsUser() throws Exception {
+    void commandAuthenticatesAsTheGivenUser() throws Exception {
         new AuthFixture(network).setUp().enable();
 
         assertThat(command("prefixes")).isEqualTo("1 Error: etcdserver: user name is empty\n");
@@ -192,7 +192,7 @@ class StatsTest {
     }
 
     @Test
-    void theCommandSaysWhereNobodyIs() {
+    void commandReportsAnUnreachableEndpoint() {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream print = new PrintStream(output, true, UTF_8);
 

@@ -56,7 +56,7 @@ class UnixSocketTest {
     }
 
     @Test
-    void grpcAndHttpAreServedAtAFile() throws Exception {
+    void grpcAndHttpAreServedOnAUnixSocket() throws Exception {
         try (EmbeddedMember member = start(Map.of())) {
             assertThat(member.server().clientEndpoints()).containsExactly("unix://" + socket);
             ByteString key = ByteString.copyFromUtf8("a");
@@ -77,7 +77,7 @@ class UnixSocketTest {
     }
 
     @Test
-    void httpAloneAndMetricsAreServedAtFilesToo() throws Exception {
+    void httpOnlyAndMetricsListenersSupportUnixSockets() throws Exception {
         Path metrics = directory.resolve("metrics");
         Path http = directory.resolve("http");
         try (EmbeddedMember member = start(Map.of(
@@ -93,7 +93,7 @@ class UnixSocketTest {
     }
 
     @Test
-    void tlsIsServedAtAFile() throws Exception {
+    void tlsIsServedOnAUnixSocket() throws Exception {
         TestCa ca = new TestCa(directory, "ca");
         TestCa.Issued shown = ca.issue("server");
         try (EmbeddedMember member = start(Map.of(
@@ -133,7 +133,7 @@ class UnixSocketTest {
     }
 
     @Test
-    void anythingElseStaysWhereItIs() throws Exception {
+    void onlyStaleSocketsAreReplaced() throws Exception {
         Files.writeString(socket, "precious");
 
         assertThatThrownBy(() -> start(Map.of()))

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A fresh member taken step by step through the operations and answers of etcd's data model, over gRPC. */
+/** Runs worked examples of etcd's data model step by step against a fresh member, over gRPC. */
 @Timeout(60)
 @Tag("member")
 class WorkedVectorsTest {
@@ -178,7 +178,7 @@ class WorkedVectorsTest {
 
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
-    void snapshotsShortenTheLogUnderAMemberThatServes(StorageEngine engine) throws Exception {
+    void snapshotsTruncateTheLogWhileTheMemberServes(StorageEngine engine) throws Exception {
         Map<Flag, String> everyTenEntries = Map.of(Flag.SNAPSHOT_COUNT, "10");
         try (EmbeddedMember member = EmbeddedMember.start(directory, engine, everyTenEntries)) {
             kv = KVGrpc.newBlockingStub(member.channel());
@@ -200,7 +200,7 @@ class WorkedVectorsTest {
 
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
-    void aPhysicalCompactionIsAnsweredWhenItsRecordsAreGone(StorageEngine engine) throws Exception {
+    void physicalCompactionRespondsAfterItsRecordsAreDeleted(StorageEngine engine) throws Exception {
         try (EmbeddedMember member = EmbeddedMember.start(directory, engine)) {
             kv = KVGrpc.newBlockingStub(member.channel());
             TxnRequest.Builder hundred = TxnRequest.newBuilder();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class HeavyHittersTest {
 
     @Property(tries = 100)
-    void boundsHoldAndNobodyFrequentIsMissing(@ForAll long seed) {
+    void boundsHoldAndNoFrequentItemIsMissing(@ForAll long seed) {
         Random random = new Random(seed);
         int capacity = 1 + random.nextInt(30);
         HeavyHitters<Integer> one = new HeavyHitters<>(capacity);
@@ -48,7 +48,7 @@ class HeavyHittersTest {
     }
 
     @Test
-    void whoTakesTheCounterOfAnotherMayNotHaveHisCount() {
+    void inheritedCountIsReportedAsPossibleError() {
         HeavyHitters<String> counts = new HeavyHitters<>(2);
         List.of("a", "a", "a", "b", "b", "c").forEach(counts::add);
 

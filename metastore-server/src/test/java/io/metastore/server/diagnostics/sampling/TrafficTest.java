@@ -29,7 +29,7 @@ class TrafficTest {
     private final Traffic all = new Traffic(1, () -> now, () -> 42L);
 
     @Test
-    void oneInSoManyIsDueAndNotAtRegularDistances() {
+    void samplesOneInNAtIrregularIntervals() {
         Traffic some = new Traffic(64, () -> now, () -> 42L);
         int due = 0;
         int regular = 0;
@@ -48,7 +48,7 @@ class TrafficTest {
     }
 
     @Test
-    void keysReadAndWrittenAreToldApart() {
+    void readsAndWritesAreCountedSeparately() {
         put("k", "10.0.0.1", 5);
         put("k", "10.0.0.1", 5);
         all.range(RangeRequest.newBuilder().setKey(copyFromUtf8("k")).build(), caller("10.0.0.1", 6, ""));
@@ -69,7 +69,7 @@ class TrafficTest {
     }
 
     @Test
-    void clientsAreToldByAddressAndByConnection() {
+    void clientsAreReportedByAddressAndByConnection() {
         put("k", "10.0.0.1", 5);
         put("k", "10.0.0.1", 6);
         all.put(PutRequest.getDefaultInstance(), caller("::1", 5, "alice"));
@@ -85,7 +85,7 @@ class TrafficTest {
     }
 
     @Test
-    void aTransactionCountsForWhatItDoesIfItsComparesHold() {
+    void transactionCountsItsSuccessBranch() {
         RequestOp put = RequestOp.newBuilder()
                 .setRequestPut(PutRequest.newBuilder().setKey(copyFromUtf8("p")))
                 .build();
@@ -129,7 +129,7 @@ class TrafficTest {
     }
 
     @Test
-    void whatIsOlderThanTwoMinutesIsForgotten() {
+    void samplesExpireAfterTwoMinutes() {
         put("old", "10.0.0.1", 5);
         all.collect();
         pass(Duration.ofSeconds(61));
@@ -147,7 +147,7 @@ class TrafficTest {
     }
 
     @Test
-    void ofASampleBoundsAreToldThatGrowWithItsRoot() {
+    void errorBoundsGrowWithTheSquareRootOfTheSample() {
         assertThat(Requests.of(new HeavyHitters.Count<>("a", 100, 0), 64)).isEqualTo(new Requests(6400, 5120, 7808));
         assertThat(Requests.of(new HeavyHitters.Count<>("a", 3, 2), 64).atLeast())
                 .isEqualTo(1);

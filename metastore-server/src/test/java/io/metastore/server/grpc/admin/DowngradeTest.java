@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Answers, refusals and their order are those of an etcd 3.7.3 that was asked the same. */
+/** The responses, errors and their order are those of etcd 3.7.3 for the same requests. */
 @Timeout(60)
 @Tag("member")
 class DowngradeTest {

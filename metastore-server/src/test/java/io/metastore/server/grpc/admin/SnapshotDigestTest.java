@@ -31,7 +31,7 @@ class SnapshotDigestTest {
     }
 
     @Test
-    void aPartIsHashedByWhoComesToItFirst() throws Exception {
+    void chunkIsHashedByTheFirstThreadToReachIt() throws Exception {
         digest.update(part(1));
         digest.update(part(2));
         assertThat(digest.isBusy()).isTrue();
@@ -47,7 +47,7 @@ class SnapshotDigestTest {
     }
 
     @Test
-    void nobodyIsAskedWhileCommandsAreApplied() throws Exception {
+    void noBackgroundHashingWhileCommandsAreApplied() throws Exception {
         for (int i = 1; i <= 3; i++) {
             appliedIndex.incrementAndGet();
             digest.update(part(i));

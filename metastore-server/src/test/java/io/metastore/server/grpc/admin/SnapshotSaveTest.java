@@ -65,7 +65,7 @@ class SnapshotSaveTest {
     }
 
     @Test
-    void whereAuthIsOnItTakesTheRoot() throws Exception {
+    void requiresRootWhenAuthIsEnabled() throws Exception {
         String root = "root:" + AuthFixture.ROOT_PASSWORD;
         assertThat(save("--user", root)).as("while auth is off").startsWith("0 ");
         Files.delete(file);
@@ -80,9 +80,9 @@ class SnapshotSaveTest {
         assertThat(save("--user", root)).startsWith("0 ");
     }
 
-    /** Where no scheme is given, the files say that it is by TLS. */
+    /** If the endpoint has no scheme, the certificate options imply TLS. */
     @Test
-    void aMemberWithTlsIsAskedByTls() throws Exception {
+    void savesOverTls() throws Exception {
         TestCa ca = new TestCa(directory, "ca");
         TestCa.Issued certificate = ca.issue("server");
         Map<Flag, String> options = Map.of(
@@ -106,7 +106,7 @@ class SnapshotSaveTest {
     }
 
     @Test
-    void whatCannotBeAskedIsSaid() {
+    void reportsWhyASnapshotCannotBeRequested() {
         assertThat(save("--user=root")).startsWith("128 Error: a password is required");
         assertThat(run("save")).isEqualTo("128 Error: snapshot save expects one argument <filename>\n");
         assertThat(run("save", file.toString(), "--endpoints=a:1,b:2"))

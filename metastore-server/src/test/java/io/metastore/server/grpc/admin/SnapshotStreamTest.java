@@ -85,7 +85,7 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void sendsADatabaseInPartsAndThenItsChecksum() throws Exception {
+    void sendsADatabaseInChunksAndThenItsChecksum() throws Exception {
         List<SnapshotResponse> parts = new ArrayList<>();
         maintenance.snapshot(SnapshotRequest.getDefaultInstance()).forEachRemaining(parts::add);
 
@@ -113,9 +113,9 @@ class SnapshotStreamTest {
         }
     }
 
-    /** There, parts have one array between them. */
+    /** Over the network, the chunks share one array. */
     @Test
-    void sendsTheBytesOfItsChecksumOverTheNetwork() throws Exception {
+    void checksumMatchesTheBytesSentOverTheNetwork() throws Exception {
         ManagedChannel network = member.connect();
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
@@ -133,7 +133,7 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void aClientThatDoesNotReadHoldsUpNobody() throws Exception {
+    void stalledClientDoesNotBlockOthers() throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         ClientCall<SnapshotRequest, SnapshotResponse> stalled =
                 member.channel().newCall(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
@@ -165,7 +165,7 @@ class SnapshotStreamTest {
                 .isEqualTo(KEYS + 2);
     }
 
-    /** As gRPC does where there is no memory for a message outside the heap. */
+    /** Fails as gRPC does when it has no direct memory for a message. */
     private static final class FullMemory implements ServerInterceptor {
         @Override
         public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -182,9 +182,9 @@ class SnapshotStreamTest {
         }
     }
 
-    /** The member cannot do without the thread that makes snapshots. */
+    /** The snapshot thread must survive, because the member depends on it. */
     @Test
-    void aPartThatFindsNoMemoryEndsItsSnapshotAlone() throws Exception {
+    void outOfMemoryForAChunkFailsOnlyItsSnapshot() throws Exception {
         StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
         try (SnapshotOf service = new SnapshotOf(state, new FullMemory(), false)) {
             var parts = service.parts();
@@ -196,7 +196,7 @@ class SnapshotStreamTest {
         }
     }
 
-    /** Keeps what is sent as it is, where a transport would copy it. */
+    /** Retains sent messages without copying them, unlike a network transport. */
     private static final class Kept implements ServerInterceptor {
         private final Queue<SnapshotResponse> parts = new ConcurrentLinkedQueue<>();
 
@@ -214,7 +214,7 @@ class SnapshotStreamTest {
                     headers);
         }
 
-        /** How many contents there are, now that all is sent, and of how many parts of full length. */
+        /** Returns the number of distinct full-size chunks and of all full-size chunks, after sending. */
         private List<Integer> contentsAndParts() {
             List<ByteString> full = parts.stream()
                     .map(SnapshotResponse::getBlob)
@@ -225,7 +225,7 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void partsHaveOneArrayWhereTheTransportCopiesThem() throws Exception {
+    void chunksShareOneArrayIfTheTransportCopiesThem() throws Exception {
         StateMachine state = stateOf(5);
         Kept copied = new Kept();
         Kept handedOver = new Kept();
@@ -242,7 +242,7 @@ class SnapshotStreamTest {
     }
 
     @Test
-    void aClientThatReadsOnePartHasSomeMoreMadeForIt() throws Exception {
+    void readAheadForASlowClientIsBounded() throws Exception {
         StateMachine state = stateOf(20);
         Kept sent = new Kept();
         try (SnapshotOf service = new SnapshotOf(state, sent, false)) {
@@ -260,7 +260,7 @@ class SnapshotStreamTest {
         }
     }
 
-    /** One whose snapshot has so many parts, and a shorter one. */
+    /** Returns a state whose snapshot has the given number of full chunks and a shorter one. */
     private static StateMachine stateOf(int parts) {
         byte[] value = new byte[parts * PART_BYTES];
         new Random(1).nextBytes(value);
@@ -274,7 +274,7 @@ class SnapshotStreamTest {
         return state;
     }
 
-    /** A service that sends nothing but the snapshot of a state, on the thread of the client that asks for parts. */
+    /** A service that only sends a state's snapshot, on the thread of the client that requests chunks. */
     private static final class SnapshotOf implements AutoCloseable {
         private static final AtomicInteger NUMBER = new AtomicInteger();
 
@@ -317,7 +317,7 @@ class SnapshotStreamTest {
         }
     }
 
-    /** More than the transport holds. */
+    /** Writes more data than the transport buffers. */
     private void put(String key) {
         KVGrpc.newBlockingStub(member.channel())
                 .put(PutRequest.newBuilder()

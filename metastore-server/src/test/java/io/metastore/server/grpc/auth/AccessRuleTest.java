@@ -24,12 +24,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The table of access rules is whole: a method that nobody has thought of is found here, and not by who calls it. */
+/** Checks that the access rule table is complete, so that no client is the first to find a forgotten method. */
 @Timeout(30)
 public class AccessRuleTest {
     private static final String GENERATED = "io/metastore/api/rpc";
 
-    /** All services there are, found where the generated classes lie: one that is added later is among them. */
+    /** Finds the methods of all services by scanning the generated classes, so new services are included. */
     public static List<MethodDescriptor<?, ?>> methods() throws Exception {
         List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
         for (ServiceDescriptor service : services()) {
@@ -69,7 +69,7 @@ public class AccessRuleTest {
     }
 
     @Test
-    void allServicesAreLookedAt() throws Exception {
+    void allServicesAreChecked() throws Exception {
         assertThat(services().stream().map(ServiceDescriptor::getName))
                 .contains(
                         "etcdserverpb.KV",
@@ -90,12 +90,12 @@ public class AccessRuleTest {
     }
 
     @Test
-    void whatHasNoRuleIsNotServed() {
+    void methodWithoutARuleIsNotServed() {
         assertThatThrownBy(() -> AccessRule.of("etcdserverpb.KV/Undo")).hasMessageContaining("etcdserverpb.KV/Undo");
     }
 
     @Test
-    void onlyTheseNeedNobody() throws Exception {
+    void onlyTheseMethodsAllowAnonymousCalls() throws Exception {
         List<String> open = methods().stream()
                 .map(MethodDescriptor::getFullMethodName)
                 .filter(method ->

@@ -57,7 +57,7 @@ public final class AuthFixture {
         root = channel;
     }
 
-    /** The administrator's. */
+    /** Returns the administrator's Auth stub. */
     public AuthGrpc.AuthBlockingStub auth() {
         return AuthGrpc.newBlockingStub(root);
     }
@@ -139,7 +139,7 @@ public final class AuthFixture {
                 .getCount();
     }
 
-    /** What a call fails with, code and text; "OK" if it does not. */
+    /** Returns the error code and text of a call, or "OK" if it succeeds. */
     public static String failure(ThrowingCallable call) {
         try {
             call.call();

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** A member, its channel and its directory, made and removed together. */
+/** A member, its channel and its directory, which are created and removed together. */
 final class RunningTestMember implements AutoCloseable {
 
     private final StorageEngine engine;

@@ -44,7 +44,7 @@ public final class HostLookup extends NameResolver {
         }
     }
 
-    /** Without the port, as a certificate has it. */
+    /** Omits the port, to match the name in a certificate. */
     @Override
     public String getServiceAuthority() {
         return wanted.getHostString();

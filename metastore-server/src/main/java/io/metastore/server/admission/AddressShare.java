@@ -4,7 +4,7 @@ import io.metastore.server.memory.MemoryAccount;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A share of the memory account of which one client address always leaves an eighth to the others. Thread-safe. */
+/** A share of the memory account. One client address can hold at most seven eighths of it. Thread-safe. */
 final class AddressShare {
     private final MemoryAccount.Share share;
     private final Map<Object, Long> heldByAddress = new ConcurrentHashMap<>();

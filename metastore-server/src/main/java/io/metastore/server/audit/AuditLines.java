@@ -16,13 +16,13 @@ import java.util.Locale;
 final class AuditLines implements AutoCloseable {
     private static final DateTimeFormatter UP_TO_SECOND =
             DateTimeFormatter.ofPattern("'{\"time\":\"'yyyy-MM-dd'T'HH:mm:ss.", Locale.ROOT);
-    /** By codes. */
+    /** The end of a line, indexed by status code. */
     private static final byte[][] ENDS = ends();
 
-    /** Lines are handed on while the processor's cache still has them. */
+    /** The write threshold: small enough that buffered lines are still in the CPU cache. */
     private static final int TOGETHER_BYTES = 16 << 10;
 
-    /** A constant, unlike what {@code TimeUnit} divides by, so no division is left of it. */
+    /** A constant divisor, unlike that of {@code TimeUnit}, so the JIT compiler can eliminate the division. */
     private static final long NANOS_PER_MICRO = 1_000;
 
     private final OutputStream file;
@@ -30,9 +30,9 @@ final class AuditLines implements AutoCloseable {
     private final LineBuffer time = new LineBuffer(64);
     private final LineBuffer caller = new LineBuffer(256);
     private final LineBuffer end = new LineBuffer(128);
-    /** From the key of the line that is open to that of a next one like it; empty until there is one. */
+    /** The bytes between the keys of two lines with the same caller and outcome; empty until first needed. */
     private final LineBuffer betweenKeys = new LineBuffer(512);
-    /** Whether the last line has come to the end of its key and no further. */
+    /** Whether the last line is written only up to the end of its key. */
     private boolean isOpen;
 
     private long endNanos;
@@ -67,9 +67,9 @@ final class AuditLines implements AutoCloseable {
     }
 
     /**
-     * Sets how calls ended.
+     * Sets the outcome of the calls that follow.
      *
-     * @param startNanos when they began, by {@link System#nanoTime}
+     * @param startNanos their start time, by {@link System#nanoTime}
      */
     void outcome(long startNanos, long revision, int code) {
         finishLine();
@@ -85,7 +85,7 @@ final class AuditLines implements AutoCloseable {
                 .raw(ENDS[code]);
     }
 
-    /** Adds the line of a call that is about this key and nothing else. */
+    /** Adds the line of a call whose only audited request field is this key. */
     void ofKey(byte[] key, int from, int length) {
         if (isOpen) {
             if (betweenKeys.size() == 0) {
@@ -115,23 +115,23 @@ final class AuditLines implements AutoCloseable {
         }
     }
 
-    /** Adds the line of a call, with the fields that say what it is about. */
+    /** Adds the line of a call, given its audited request fields as JSON. */
     void ofDetail(byte[] json, int from, int length) {
         finishLine();
         lines.raw(time).raw(caller).raw(json, from, length).raw(end);
     }
 
     /**
-     * Adds a line about lines that are missing before it.
+     * Adds a line that reports how many earlier lines were dropped.
      *
-     * @param nowNanos since 1970
+     * @param nowNanos nanoseconds since the epoch
      */
     void lost(long missing, long nowNanos) {
         finishLine();
         time(lines, nowNanos).raw(",\"lost\":").number(missing).raw("}\n");
     }
 
-    /** Ends what the file may have of a line that was cut. */
+    /** Terminates any partial line at the end of the file. */
     void endCutLine() {
         lines.raw('\n');
     }
@@ -162,7 +162,7 @@ final class AuditLines implements AutoCloseable {
         lines.shrinkTo(4 * TOGETHER_BYTES);
     }
 
-    /** Brings all lines to the file. */
+    /** Writes all buffered lines to the file. */
     void flush() throws IOException {
         if (lines.size() > 0) {
             handOn();
@@ -170,7 +170,7 @@ final class AuditLines implements AutoCloseable {
         file.flush();
     }
 
-    /** What was not flushed may be given up. */
+    /** Closes the file. Unflushed lines may be lost. */
     @Override
     public void close() throws IOException {
         file.close();

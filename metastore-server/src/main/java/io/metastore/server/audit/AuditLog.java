@@ -36,15 +36,16 @@ public final class AuditLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
     /**
-     * Waking the writer would cost a request more than it takes to note it. And each time it runs it takes a processor, and much of
-     * its cache, from who serves requests, so it runs seldom; sooner only when half of the room for notes is taken.
+     * The writer polls, because waking it would cost a request more than recording it does. It polls rarely, because
+     * each run takes a CPU, and much of its cache, from the request threads. It is woken early only when the buffer is
+     * half full.
      */
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     /** The most lines in one batch: about one polling interval at full load. */
     private static final int LINES_TOGETHER = 20_000;
 
-    /** Enough for the notes of most. */
+    /** Large enough for the notes of a typical call. */
     private static final int ONE_CALL_BYTES = 256;
 
     private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
@@ -53,32 +54,32 @@ public final class AuditLog implements AutoCloseable {
     private final Target target;
     private final InstantSource clock;
     private final Supplier<@Nullable Executor> endOfTurn;
-    /** Of each event loop; other threads have none. */
+    /** Set only on event loop threads. */
     private final FastThreadLocal<EndedCalls> turns = new FastThreadLocal<>();
 
     private final AuditPages pages;
     private final LongAdder lost = new LongAdder();
     private final LongAdder written = new LongAdder();
     private final Thread thread;
-    /** What {@link System#nanoTime} must be added to for the nanoseconds since 1970; looked at anew with each look at the pages. */
+    /** The offset from {@link System#nanoTime} to epoch nanoseconds. The writer refreshes it at each poll. */
     private volatile long nanosAtZero;
 
     private volatile boolean stopping;
     private volatile @Nullable IOException failure;
-    /** A write to a pipe can be interrupted. Who interrupts one to a disk waits until that has answered. */
+    /** A write to a pipe can be interrupted. Interrupting a disk write blocks the caller until the disk responds. */
     private boolean toPipe;
 
-    // Of the writer's thread.
+    // Confined to the writer thread.
     private final Deque<AuditPage> collected = new ArrayDeque<>();
     private @Nullable AuditLines out;
     private boolean mayHaveHalfALine;
     private long toldLost;
     private long retryAt;
 
-    // Of the thread that reports.
+    // Confined to the thread that calls report().
     private long reportedLost;
 
-    /** Where lines go; opened by the writer's thread, again after each failure. */
+    /** The destination of the lines. The writer thread opens it, and reopens it after each failure. */
     interface Target {
         OutputStream open() throws IOException;
     }
@@ -129,7 +130,7 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** As a process that was killed, or a power cut, may leave it. */
+    /** Whether the file ends in a partial line, as it may after a crash or a power failure. */
     private static boolean endsWithinALine(Path file) {
         try (SeekableByteChannel lines = Files.newByteChannel(file)) {
             ByteBuffer last = ByteBuffer.allocate(1);
@@ -139,7 +140,7 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** For tests: as {@link #start}, for what is made by the constructor. */
+    /** For tests: like {@link #start}, for a log that was created with the constructor. */
     AuditLog start() {
         thread.start();
         return this;
@@ -152,13 +153,16 @@ public final class AuditLog implements AutoCloseable {
         return new AuditRecord(this, method, origin, now());
     }
 
-    /** By {@link System#nanoTime}; on an event loop the same for all that it takes in together. */
+    /** Returns {@link System#nanoTime}. An event loop reuses one reading for a batch of calls. */
     long now() {
         EndedCalls turn = turn();
         return turn == null ? System.nanoTime() : turn.now();
     }
 
-    /** A call has ended. The writer learns of it now, or from an event loop at the end of its turn. Any thread; never waits. */
+    /**
+     * Queues a completed call for the writer; an event loop does so at the end of its iteration. Thread-safe; never
+     * blocks.
+     */
     void add(AuditRecord record) {
         EndedCalls turn = turn();
         try {
@@ -179,7 +183,7 @@ public final class AuditLog implements AutoCloseable {
         keep(notes, System.nanoTime());
     }
 
-    /** That of the calling event loop; null for other threads. */
+    /** Returns the current event loop's batch of calls; null on other threads. */
     private @Nullable EndedCalls turn() {
         EndedCalls known = turns.getIfExists();
         if (known != null) {
@@ -194,7 +198,7 @@ public final class AuditLog implements AutoCloseable {
         return first;
     }
 
-    /** The answers of a turn leave at the end of it, so they have one end. */
+    /** An event loop sends its responses at the end of an iteration, so the calls share one end time. */
     private void keep(AuditNotes notes, long endNanos) {
         if (!pages.add(notes, endNanos, nanosAtZero)) {
             lost.add(notes.count());
@@ -229,7 +233,7 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    /** Waits after each look, not only when it found nothing: under load there is always a line or two. */
+    /** Sleeps after every poll, not only after an empty one: under load a line or two is always pending. */
     private void run() {
         while (!stopping) {
             writeAll();
@@ -239,7 +243,7 @@ public final class AuditLog implements AutoCloseable {
         closeTarget();
     }
 
-    /** What is there now. False if there was nothing, or it cannot be written. */
+    /** Writes all pending lines. Returns false if there are none or they cannot be written. */
     private boolean writeAll() {
         if (isPausing()) {
             return false;
@@ -253,12 +257,12 @@ public final class AuditLog implements AutoCloseable {
         return any;
     }
 
-    /** After a failure the writer waits before it tries again; what comes meanwhile waits while it fits. */
+    /** Whether the writer is backing off after a failure. New records are buffered meanwhile, if they fit. */
     private boolean isPausing() {
         return retryAt != 0 && System.nanoTime() - retryAt < 0;
     }
 
-    /** Some pages, and before them what there is to say about lost lines. False if there was nothing to write. */
+    /** Reports any dropped lines, then writes the next pages. Returns false if there was nothing to write. */
     private boolean writeNext() {
         long lostNow = lost.sum();
         // After a failure, try one page: another failure then loses as few lines as possible.
@@ -270,7 +274,7 @@ public final class AuditLog implements AutoCloseable {
         return true;
     }
 
-    /** As many as it takes to have so many lines, if there are. */
+    /** Takes pages until they hold this many lines or none is left. */
     private List<AuditPage> nextPages(int lines) {
         List<AuditPage> next = new ArrayList<>();
         int taken = 0;
@@ -307,7 +311,7 @@ public final class AuditLog implements AutoCloseable {
             retryAt = 0;
         } catch (IOException | RuntimeException failed) {
             failure = failed instanceof IOException io ? io : new IOException(failed);
-            lost.add(count); // though some of them may have come to the file
+            lost.add(count); // some may have reached the file
             mayHaveHalfALine = out != null || mayHaveHalfALine;
             retryAt = System.nanoTime() + RETRY_NANOS;
             closeTarget();

@@ -11,20 +11,23 @@ import org.jspecify.annotations.Nullable;
  * <p>A note is a type byte, a four-byte length and the payload. Not thread-safe.
  */
 final class AuditNotes {
-    /** Of the calls that follow: JSON from the user to the method. */
+    /** The caller of the following calls: the JSON fields from the user to the method. */
     private static final char CALLER = 'c';
-    /** Of the calls that follow: their start by {@link System#nanoTime} and their revision in eight bytes each, and their code in one. */
+    /**
+     * The outcome of the following calls: start by {@link System#nanoTime} (8 bytes), revision (8 bytes) and status
+     * code (1 byte).
+     */
     private static final char OUTCOME = 'o';
-    /** A call of which there is one key to tell: the key as it is. */
+    /** A call whose only audited request field is one key. The payload is the raw key. */
     private static final char KEY = 'k';
-    /** Any other call: JSON of what it is about. */
+    /** Any other call. The payload is its audited request fields as JSON. */
     private static final char DETAIL = 'd';
 
     private final int capacity;
     private final LineBuffer notes;
     private int count;
 
-    // What holds for the next call unless something else is noted. Without an origin nothing does.
+    // The previous call's caller and outcome, which the next call inherits. Invalid while origin is null.
     private @Nullable Origin origin;
     private String user = "";
     private String method = "";
@@ -32,13 +35,13 @@ final class AuditNotes {
     private long revision;
     private int code;
 
-    /** @param capacity bytes that it keeps when it is cleared; it grows beyond them as it must */
+    /** @param capacity the bytes that the buffer retains when cleared; it grows as needed */
     AuditNotes(int capacity) {
         this.capacity = capacity;
         this.notes = new LineBuffer(capacity);
     }
 
-    /** Notes a call that has ended, or nothing of it if that throws. Its request is not held. */
+    /** Encodes a completed call without retaining its request. Adds nothing if encoding throws. */
     void add(AuditRecord record) {
         int before = notes.size();
         boolean whole = false;
@@ -105,7 +108,7 @@ final class AuditNotes {
         notes.endCounted(begun);
     }
 
-    /** Has a line made of each call whose notes were copied to that part of a buffer. */
+    /** Decodes the notes in a range of a buffer, and adds one line per call. */
     static void read(LineBuffer copy, int from, int to, AuditLines lines) {
         byte[] bytes = copy.array();
         int next = from;
@@ -126,12 +129,12 @@ final class AuditNotes {
         }
     }
 
-    /** How many calls there are. */
+    /** The number of calls. */
     int count() {
         return count;
     }
 
-    /** Not to be changed. */
+    /** Returns the internal buffer, which the caller must not modify. */
     LineBuffer bytes() {
         return notes;
     }

@@ -7,20 +7,20 @@ import java.io.IOException;
  * {@link AuditPages}.
  */
 final class AuditPage {
-    /** Some 1,000 gets: as many are lost with each further attempt on a disk that fails. */
+    /** About 1,000 gets. Each retry on a failing disk loses one page. */
     static final int BYTES = 32 << 10;
-    /** Before each copy: two times and its length. */
+    /** The header of each batch of notes: two times and the length. */
     private static final int HEAD_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
     private final LineBuffer copies;
     private int count;
 
-    /** @param capacity of {@link #capacityFor} */
+    /** @param capacity the result of {@link #capacityFor} */
     AuditPage(int capacity) {
         copies = new LineBuffer(capacity);
     }
 
-    /** {@link #BYTES}, or what these notes alone need beyond that. */
+    /** Returns {@link #BYTES}, or more if these notes need a larger page. */
     static int capacityFor(AuditNotes notes) {
         return Math.max(BYTES, HEAD_BYTES + notes.bytes().size());
     }
@@ -34,10 +34,10 @@ final class AuditPage {
     }
 
     /**
-     * Copies notes that there is room for.
+     * Appends the notes, which must fit.
      *
-     * @param endNanos when their calls were answered, by {@link System#nanoTime}
-     * @param nanosAtZero what {@link System#nanoTime} must be added to for the nanoseconds since 1970
+     * @param endNanos when their calls completed, by {@link System#nanoTime}
+     * @param nanosAtZero the offset from {@link System#nanoTime} to epoch nanoseconds
      */
     void add(AuditNotes notes, long endNanos, long nanosAtZero) {
         int begun = copies.fixed64(endNanos).fixed64(nanosAtZero).beginCounted();
@@ -45,12 +45,12 @@ final class AuditPage {
         count += notes.count();
     }
 
-    /** How many calls there are. */
+    /** The number of calls. */
     int count() {
         return count;
     }
 
-    /** Has a line made of each call, and {@linkplain AuditLines#handOnIfMany handed on}. */
+    /** Adds one line per call, and {@linkplain AuditLines#handOnIfMany writes} the lines in batches. */
     void writeTo(AuditLines lines) throws IOException {
         int next = 0;
         while (next < copies.size()) {

@@ -20,32 +20,34 @@ import org.jspecify.annotations.Nullable;
 final class AuditPages {
     /** A power of two. */
     private static final int PLACES = 16;
-    /** References between places, so that no two are in one cache line, nor in two that are fetched together. */
+    /**
+     * The array stride between slots. No two slots share a cache line, or a pair of lines that is prefetched together.
+     */
     private static final int APART = 32;
-    /** Enough for what comes between two looks of the writer at full load: a new one would have to be filled with zeros. */
+    /** Covers one polling interval at full load. Reusing a page saves zeroing a new one. */
     private static final int MAX_SPARE_PAGES = 64;
 
     private final long maxBytes;
     private final Runnable halfTaken;
     private final AtomicReferenceArray<@Nullable AuditPage> begun = new AtomicReferenceArray<>(PLACES * APART);
     private final Queue<AuditPage> full = new ConcurrentLinkedQueue<>();
-    /** The last used first. */
+    /** Most recently used first. */
     private final Deque<AuditPage> spare = new ConcurrentLinkedDeque<>();
 
     private final AtomicLong sparePages = new AtomicLong();
-    /** In all but the spare pages. */
+    /** The total capacity of the pages in use, excluding spare pages. */
     private final AtomicLong bytes = new AtomicLong();
 
     /**
-     * @param maxBytes what pages may hold together; long notes that are alone may hold more
-     * @param halfTaken runs when they have come to hold half of that, on the thread that adds; must not wait
+     * @param maxBytes the limit on all pages together; a single oversized page may exceed it
+     * @param halfTaken runs on the producer's thread when usage reaches half of the limit; must not block
      */
     AuditPages(long maxBytes, Runnable halfTaken) {
         this.maxBytes = maxBytes;
         this.halfTaken = halfTaken;
     }
 
-    /** Copies notes as {@link AuditPage#add} does. False if there is no room for them. */
+    /** Copies notes as {@link AuditPage#add} does. Returns false if the queue is full. */
     boolean add(AuditNotes notes, long endNanos, long nanosAtZero) {
         int place = ((int) Thread.currentThread().getId() & (PLACES - 1)) * APART;
         AuditPage page = begun.getAndSet(place, null);
@@ -89,9 +91,9 @@ final class AuditPages {
         return true;
     }
 
-    /** Gives the writer all pages that nobody has in hand. */
+    /** Passes the writer all pages that no producer is appending to. */
     void collect(Collection<AuditPage> pages) {
-        // A thread's page in its place was begun after those that it left with the full ones.
+        // The page in a thread's slot is newer than the full pages that the thread has queued.
         AuditPage[] last = new AuditPage[PLACES];
         for (int i = 0; i < PLACES; i++) {
             if (begun.get(i * APART) != null) {
@@ -108,7 +110,7 @@ final class AuditPages {
         }
     }
 
-    /** What was collected is not needed any more. */
+    /** Releases a collected page. */
     void free(AuditPage page) {
         bytes.addAndGet(-page.capacity());
         page.clear();

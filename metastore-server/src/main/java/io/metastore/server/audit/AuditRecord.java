@@ -33,7 +33,7 @@ public final class AuditRecord {
 
     long revision;
 
-    /** The id of a lease that was asked for without one. */
+    /** The ID that the server chose for a lease that was requested without one. */
     long grantedLease;
 
     int code;

@@ -10,29 +10,32 @@ import java.util.function.ObjLongConsumer;
  * are queued together at the end of the iteration. Confined to the event loop.
  */
 final class EndedCalls implements Runnable {
-    /** A longer turn hands notes on in between, and looks at the clock again. */
+    /** After this many calls in one iteration, the notes are queued early and the clock is read again. */
     static final int MAX_CALLS = 64;
-    /** So does one whose notes are long: a small part of a page, of which little is then left empty. */
+    /** Notes of this size are also queued early. It is a fraction of a page, so pages waste little space. */
     private static final int MAX_BYTES = AuditPage.BYTES / 8;
 
     private final Executor endOfTurn;
     private final ObjLongConsumer<AuditNotes> pages;
     private final AuditNotes ended = new AuditNotes(2 * MAX_BYTES);
-    /** Whether the end of a turn is waited for. */
+    /** Whether the task for the end of this iteration is scheduled. */
     private boolean inTurn;
 
     private long nanos;
 
     /**
-     * @param endOfTurn runs a task on the loop's thread, at the end of its turn
-     * @param pages copies the notes of calls that were answered at that {@link System#nanoTime}
+     * @param endOfTurn runs a task on the event loop at the end of its current iteration
+     * @param pages copies the notes of calls that completed at the given {@link System#nanoTime}
      */
     EndedCalls(Executor endOfTurn, ObjLongConsumer<AuditNotes> pages) {
         this.endOfTurn = endOfTurn;
         this.pages = pages;
     }
 
-    /** When the turn was first heard of, or last handed notes on: by {@link System#nanoTime}, which would cost each call more than this. */
+    /**
+     * Returns the {@link System#nanoTime} of the first use in this iteration, or of the last time that notes were
+     * queued. Reading the clock for each call would cost more.
+     */
     long now() {
         if (!inTurn) {
             beginTurn();
@@ -50,7 +53,7 @@ final class EndedCalls implements Runnable {
         }
     }
 
-    /** There is no turn where the loop has ended, as at a stop. */
+    /** Schedules the task for the end of the iteration, unless the event loop has shut down. */
     private void beginTurn() {
         inTurn = true;
         nanos = System.nanoTime();
@@ -61,7 +64,7 @@ final class EndedCalls implements Runnable {
         }
     }
 
-    /** The turn is over. There may be nothing left to do. */
+    /** Queues any remaining notes at the end of the iteration. */
     @Override
     public void run() {
         inTurn = false;

@@ -14,11 +14,11 @@ import java.util.Arrays;
 final class LineBuffer {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
     private static final int MAX_NUMBER_BYTES = 20;
-    /** Of a long that is not negative. */
+    /** The maximum number of digits in a non-negative long. */
     private static final int MAX_DIGITS = 19;
-    /** 00 to 99: numbers are written two digits at a time, as what they cost is dividing. */
+    /** The pairs 00 to 99. Numbers are written two digits at a time, because division dominates the cost. */
     private static final byte[] PAIRS = pairs();
-    /** Times a byte, that in each of eight. */
+    /** Multiplying a byte by this repeats it in all eight bytes of a long. */
     private static final long EACH = 0x0101_0101_0101_0101L;
 
     private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -48,12 +48,12 @@ final class LineBuffer {
         return size;
     }
 
-    /** Forgets what comes after the first so many bytes. */
+    /** Discards everything after the first {@code length} bytes. */
     void truncate(int length) {
         size = length;
     }
 
-    /** Gives memory back that longer lines took. */
+    /** Releases the extra memory that long lines needed. */
     void shrinkTo(int capacity) {
         if (bytes.length > capacity) {
             bytes = Arrays.copyOf(bytes, capacity);
@@ -70,8 +70,8 @@ final class LineBuffer {
         }
     }
 
-    /** What is ASCII and valid JSON as it is. */
-    @SuppressWarnings("deprecation") // it takes the low byte of each character, which is all that ASCII has, as a block
+    /** Appends ASCII text that needs no JSON escaping. */
+    @SuppressWarnings("deprecation") // bulk-copies the low byte of each character, which suffices for ASCII
     LineBuffer raw(String text) {
         int length = text.length();
         room(length);
@@ -80,7 +80,7 @@ final class LineBuffer {
         return this;
     }
 
-    /** One character of ASCII as it is: a block of one would cost much more. */
+    /** Appends one ASCII character unescaped, which is much cheaper than a bulk copy. */
     LineBuffer raw(char ascii) {
         room(1);
         put(ascii);
@@ -91,7 +91,7 @@ final class LineBuffer {
         return raw(json, 0, json.length);
     }
 
-    /** All that another has. */
+    /** Appends the contents of another buffer. */
     LineBuffer raw(LineBuffer other) {
         return raw(other.bytes, 0, other.size);
     }
@@ -114,7 +114,7 @@ final class LineBuffer {
         return (long) LONGS.get(bytes, position);
     }
 
-    /** A mark, four bytes of length, and the content as it is. */
+    /** Appends a type byte, a four-byte length and the raw content. */
     void counted(char mark, ByteString content) {
         int length = content.size();
         room(1 + Integer.BYTES + length);
@@ -128,7 +128,7 @@ final class LineBuffer {
         return (int) INTS.get(bytes, position);
     }
 
-    /** Leaves four bytes for the length of what follows. Returns what {@link #endCounted} is to be told. */
+    /** Reserves four bytes for a length prefix. Returns the argument for {@link #endCounted}. */
     int beginCounted() {
         room(Integer.BYTES);
         size += Integer.BYTES;
@@ -155,7 +155,7 @@ final class LineBuffer {
         return digits(value, digits);
     }
 
-    /** The last digits of a number that is not negative, with zeros in front. */
+    /** Appends the last digits of a non-negative number, padded with leading zeros. */
     LineBuffer digits(long value, int digits) {
         room(digits);
         long rest = value;
@@ -173,7 +173,7 @@ final class LineBuffer {
         return this;
     }
 
-    /** A quoted text. */
+    /** Appends a quoted JSON string. */
     LineBuffer text(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         room(2 + 6 * utf8.length);
@@ -192,7 +192,10 @@ final class LineBuffer {
         return this;
     }
 
-    /** A quoted key: bytes that are no printable ASCII are {@code \xNN}, a backslash is two; JSON doubles each. */
+    /**
+     * Appends a quoted key. Bytes other than printable ASCII become {@code \xNN}, and a backslash is doubled. JSON
+     * escaping then doubles every backslash again.
+     */
     LineBuffer key(ByteString key, int length) {
         room(2 + 5 * length);
         put('"');
@@ -208,7 +211,7 @@ final class LineBuffer {
         return this;
     }
 
-    /** The same of a part of an array. */
+    /** Appends a range of an array as a quoted, escaped key. */
     LineBuffer key(byte[] key, int from, int length) {
         room(2 + 5 * length);
         put('"');
@@ -223,7 +226,10 @@ final class LineBuffer {
         return this;
     }
 
-    /** Copies a key behind the end, eight bytes at a time. False if it has fewer, or any that cannot stand in quotes as they are. */
+    /**
+     * Copies a key after the buffer's contents, eight bytes at a time. Returns false if the key is shorter than that or
+     * needs escaping.
+     */
     private boolean copyPlain(byte[] key, int from, int length) {
         int last = length - Long.BYTES;
         if (last < 0) {

@@ -26,10 +26,13 @@ public final class Origin {
     private final @Nullable SocketAddress address;
     private final @Nullable String told;
     private final @Nullable String certificate;
-    /** Of whoever called last: nearly always the next one too. Any thread; whichever was set last is right for its user. */
+    /**
+     * Caches the latest user, who nearly always makes the next call too. Races are harmless, because each value is
+     * correct for the user that it names.
+     */
     private @Nullable Who who;
 
-    /** How lines tell of a user who calls from here. */
+    /** The encoded audit fields of one user at this origin. */
     private static final class Who {
         private final String user;
         private final byte[] json;
@@ -114,7 +117,7 @@ public final class Origin {
         return told == null ? "" : told.substring(0, Math.max(0, told.indexOf(' ')));
     }
 
-    /** A line from who called to where the method's name begins, made once for all calls of a user over a connection. */
+    /** Returns the line's fields from the user up to the method name, cached per user and connection. */
     byte[] who(String user) {
         Who last = who;
         if (last == null || !last.user.equals(user)) {
@@ -138,14 +141,14 @@ public final class Origin {
         return json.raw(",\"method\":\"").toByteArray();
     }
 
-    /** Address and port without a name: looking it up could take long. */
+    /** Formats address and port without a host name, because a reverse lookup can be slow. */
     private static String text(@Nullable SocketAddress address) {
         if (address instanceof InetSocketAddress inet) {
             InetAddress ip = inet.getAddress();
             String host = ip == null ? inet.getHostString() : ip.getHostAddress();
             return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + inet.getPort();
         }
-        // A client names its own end of a Unix domain socket, and must not pass for another by that.
+        // A client names its own end of a Unix domain socket, and must not use that to impersonate another.
         String name = address == null ? "" : address.toString();
         return name.isEmpty() ? "" : "unix:" + name;
     }

@@ -47,12 +47,12 @@ import org.jspecify.annotations.Nullable;
  * and hashes cannot reach the log.
  */
 final class RequestDetail {
-    /** So much of a key is told. */
+    /** Longer keys are truncated in the log. */
     static final int MAX_KEY_BYTES = 1 << 10;
-    /** So many ranges that a transaction reads are told, and as many that it writes: the one cannot hide the other. */
+    /** The most ranges logged per transaction. Reads and writes count separately, so neither can hide the other. */
     static final int MAX_RANGES = 256;
 
-    /** What stands before the first key of a request that is no transaction. */
+    /** The JSON that precedes the first key of any request other than a transaction. */
     static final String FIRST_KEY = ",\"keys\":[{\"key\":";
 
     private final LineBuffer line;
@@ -64,7 +64,7 @@ final class RequestDetail {
         this.line = line;
     }
 
-    /** The key of a get or put of which {@link #write} would tell that, whole, and nothing else. Null for any other request. */
+    /** Returns the key of a get or put if {@link #write} would log only that key, untruncated; otherwise null. */
     static @Nullable ByteString soleKey(@Nullable MessageLite request) {
         ByteString key;
         if (request instanceof RangeRequest get && get.getRangeEnd().isEmpty()) {
@@ -234,7 +234,7 @@ final class RequestDetail {
         line.raw(",\"").raw(field).raw("\":").text(name.substring(0, Math.min(name.length(), MAX_KEY_BYTES)));
     }
 
-    /** As etcdctl shows them. */
+    /** Writes a non-zero ID in etcdctl's format. */
     private void id(String field, long id) {
         if (id != 0) {
             line.raw(",\"").raw(field).raw("\":\"").raw(Long.toHexString(id)).raw("\"");

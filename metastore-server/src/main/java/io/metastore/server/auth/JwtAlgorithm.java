@@ -33,7 +33,7 @@ enum JwtAlgorithm {
     ES512(Kind.EC, "SHA512withECDSAinP1363Format"),
     EDDSA(Kind.ED, "Ed25519");
 
-    /** What kind of key it takes. */
+    /** The type of key that an algorithm requires. */
     enum Kind {
         HMAC,
         RSA,
@@ -68,7 +68,7 @@ enum JwtAlgorithm {
                 .findFirst();
     }
 
-    /** As the header of a token names it. */
+    /** The algorithm's name in a token header. */
     String jwtName() {
         return this == EDDSA ? "EdDSA" : name();
     }
@@ -81,7 +81,7 @@ enum JwtAlgorithm {
         return jcaName;
     }
 
-    /** The bits of the curve's field that goes with it; 0 where there is no curve to choose. */
+    /** The field size in bits of the algorithm's curve; 0 if there is no curve to choose. */
     int curveBits() {
         return switch (this) {
             case ES256 -> 256;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class JwtTokens implements Tokens {
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
     private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
-    /** Signatures take longer to verify than requests to serve, so tokens in use are not verified again and again. */
+    /** Verified tokens are cached, because checking a signature takes longer than serving a request. */
     private static final int MAX_VERIFIED = 1_000;
 
     private final JwtAlgorithm algorithm;
@@ -40,16 +40,14 @@ public final class JwtTokens implements Tokens {
     private final String header;
     private final Map<String, Claims> verified = new ConcurrentHashMap<>();
 
-    /** What a well signed token says. */
+    /** The claims of a token with a valid signature. */
     private record Claims(Caller caller, double expires, double notBefore) {
         boolean holdAt(double now) {
             return now < expires && now >= notBefore;
         }
     }
 
-    /**
-     * @param signer null on a member that only verifies what others have signed
-     */
+    /** @param signer null on a member that verifies tokens but issues none */
     JwtTokens(JwtAlgorithm algorithm, @Nullable Key signer, Key verifier, Duration ttl, InstantSource clock) {
         this.algorithm = algorithm;
         this.signer = signer;

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * on a dedicated pool that is too small for a flood of wrong passwords to starve Raft of CPU.
  */
 public final class Passwords {
-    /** bcrypt ignores everything behind them. */
+    /** bcrypt ignores any further bytes of a password. */
     private static final int MAX_BYTES = 72;
 
     private static final BCrypt.Version VERSION = BCrypt.Version.VERSION_2A;
@@ -26,8 +26,7 @@ public final class Passwords {
     private final int cost;
     private final Executor hashing;
     private final SecureRandom random = new SecureRandom();
-    // A hash that no password has, to compare with where there is no user: the answer must take as long as for a wrong
-    // password.
+    // A dummy hash that matches no password. Rejecting an unknown user must take as long as rejecting a wrong password.
     private final ByteString nobodys;
 
     /**

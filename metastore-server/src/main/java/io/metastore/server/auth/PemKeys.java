@@ -72,7 +72,7 @@ public final class PemKeys {
                 PublicKey certified = CertificateFactory.getInstance("X.509")
                         .generateCertificate(new ByteArrayInputStream(block.der))
                         .getPublicKey();
-                // Through the factory, which refuses a key of another kind.
+                // The key factory rejects a key of the wrong type.
                 yield factory(algorithm).generatePublic(new X509EncodedKeySpec(certified.getEncoded()));
             }
             case "RSA PUBLIC KEY" ->

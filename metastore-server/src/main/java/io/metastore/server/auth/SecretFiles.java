@@ -26,7 +26,7 @@ public final class SecretFiles {
         try {
             mode = Files.getPosixFilePermissions(file);
         } catch (IOException | UnsupportedOperationException unknown) {
-            return; // who reads it tells what is wrong
+            return; // the code that reads the file reports the error
         }
         if (mode.contains(PosixFilePermission.GROUP_READ) || mode.contains(PosixFilePermission.OTHERS_READ)) {
             LOG.warn("private key can be read by others file={} mode={}", file, PosixFilePermissions.toString(mode));

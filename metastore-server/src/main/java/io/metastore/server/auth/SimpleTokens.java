@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 public final class SimpleTokens implements Tokens, AuthListener {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int RANDOM_LETTERS = 16;
-    /** A token in use is written to no more often than this. */
+    /** The minimum interval between refreshes of a token's TTL. */
     private static final long RESOLUTION_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** A token with its map entry. */
+    /** The estimated size of a token and its map entry. */
     static final int TOKEN_BYTES = 192;
 
     private volatile long maxTokens = Long.MAX_VALUE;

@@ -125,7 +125,7 @@ public final class TokenOptions {
         }
     }
 
-    /** The private key file is the secret, byte by byte. */
+    /** Uses the raw bytes of the private key file as the secret. */
     private static JwtTokens withSecret(JwtAlgorithm algorithm, byte[] secret, Duration ttl, InstantSource clock)
             throws InvalidOptionsException {
         if (secret.length == 0) {

@@ -41,7 +41,7 @@ public final class ClusterClient implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
     private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
     private static final long LOGIN_SECONDS = 20;
-    /** A machine that is gone closes no connection. */
+    /** Keepalive pings detect a dead host, which never closes its connections. */
     private static final long KEEPALIVE_SECONDS = 30;
 
     private static final int ATTEMPTS = 10;

@@ -35,9 +35,9 @@ final class MemberRestore {
     private final Progress progress;
 
     /**
-     * What etcdutl's options of the same names say.
+     * The restore options, named as in etcdutl.
      *
-     * @param walDir where members keep their raft logs, as the member is going to be told; empty for the data directory
+     * @param walDir the WAL directory that the member will be started with; empty for the data directory
      */
     record Settings(
             SnapshotSource source,
@@ -56,10 +56,10 @@ final class MemberRestore {
     }
 
     /**
-     * Does it.
+     * Restores the snapshot into the data directory.
      *
-     * @throws ConfigException if the options do not fit each other
-     * @throws IOException if the directory holds something already, or the snapshot is damaged; nothing is left behind then
+     * @throws ConfigException if the options are inconsistent
+     * @throws IOException if the directory is not empty or the snapshot is corrupt; the restore then removes its files
      */
     void run() throws ConfigException, IOException, StartException {
         InitialCluster cluster = InitialCluster.of(settings.initialCluster(), settings.clusterToken());

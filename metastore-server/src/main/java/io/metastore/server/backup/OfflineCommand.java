@@ -90,7 +90,7 @@ public final class OfflineCommand {
         Path path = Path.of(command.matchedPositionalValue(0, "")).toAbsolutePath();
         if (Files.isDirectory(path)) {
             withMember(path, print);
-        } else if (path.endsWith(ETCD_DATABASE) && !Files.exists(path)) { // as scripts written for etcd name it
+        } else if (path.endsWith(ETCD_DATABASE) && !Files.exists(path)) { // the path that scripts for etcd pass
             withMember(path.resolve("../../..").normalize(), print);
         } else {
             withSnapshot(path, progress, print);

@@ -28,7 +28,7 @@ public final class Progress {
         this.terminal = terminal;
     }
 
-    /** Where the launcher has found that errors do not go to a terminal, nothing is shown. */
+    /** Shows progress only if the launcher found that standard error is a terminal. */
     public static Progress onTerminal(PrintStream err) {
         return new Progress(Boolean.getBoolean("metastore.terminal") ? err : null);
     }

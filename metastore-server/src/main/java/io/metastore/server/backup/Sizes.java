@@ -10,7 +10,7 @@ public final class Sizes {
 
     private Sizes() {}
 
-    /** Two digits at the least, in powers of 1000. */
+    /** Formats a size in powers of 1000, with at least two digits from 10 bytes on. */
     public static String human(long bytes) {
         if (bytes < 10) {
             return bytes + " B";

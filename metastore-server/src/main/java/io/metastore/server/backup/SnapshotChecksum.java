@@ -15,22 +15,22 @@ import java.util.Optional;
  */
 public final class SnapshotChecksum {
     private static final int BYTES = 32;
-    /** Databases are a multiple of it long, and their files with a checksum are not. */
+    /** A database's size is a multiple of this, so a remainder reveals an appended checksum. */
     private static final int SECTOR_BYTES = 512;
 
     private static final int READ_BYTES = 1 << 20;
 
     private SnapshotChecksum() {}
 
-    /** Whether a file of this length has one. */
+    /** Whether a file of this length has a checksum. */
     static boolean isIn(long fileBytes) {
         return fileBytes % SECTOR_BYTES == BYTES;
     }
 
     /**
-     * Reads the whole file.
+     * Reads the whole file and verifies its checksum.
      *
-     * @throws IOException if there is no checksum, or it is another; the texts are etcdutl's
+     * @throws IOException with etcdutl's message, if the checksum is missing or wrong
      */
     static void check(Path file, Progress progress) throws IOException {
         Optional<String> mismatch = mismatch(Location.of(file), progress);
@@ -76,7 +76,7 @@ public final class SnapshotChecksum {
         }
     }
 
-    /** As Go prints bytes. */
+    /** Formats bytes as Go prints a byte slice. */
     private static String text(byte[] bytes) {
         StringBuilder text = new StringBuilder("[");
         for (int i = 0; i < bytes.length; i++) {

@@ -38,7 +38,7 @@ public final class SnapshotCommand {
 
     private SnapshotCommand() {}
 
-    /** What the operator asked for makes no sense. */
+    /** The command line is invalid. */
     private static final class BadArguments extends Exception {
         private static final long serialVersionUID = 1;
 

@@ -39,7 +39,7 @@ final class SnapshotSave {
     String to(Path file) throws IOException {
         Path part = file.resolveSibling(file.getFileName() + ".part");
         try (client) {
-            Files.deleteIfExists(part); // of a save that was cut short
+            Files.deleteIfExists(part); // left by an interrupted save
             String version = fetch(MaintenanceGrpc.newBlockingStub(client.channel()), part);
             SnapshotChecksum.check(part, progress);
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
@@ -56,7 +56,7 @@ final class SnapshotSave {
     private static void syncName(Path file) throws IOException {
         Path directory = file.toAbsolutePath().resolveSibling(".");
         try {
-            if (Files.isReadable(directory)) { // one that may only be written to cannot be opened
+            if (Files.isReadable(directory)) { // a write-only directory cannot be opened
                 DataDirectory.force(directory);
             }
         } catch (IOException failure) {

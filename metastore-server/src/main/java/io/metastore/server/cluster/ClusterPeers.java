@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 public final class ClusterPeers {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPeers.class);
 
-    /** A message carries entries of some MiB, and one more of any size. */
+    /** A message carries a few MiB of entries, plus one entry of any size. */
     private static final int MESSAGE_OVERHEAD_BYTES = 4 << 20;
     /**
      * Accepted regardless of the local request size limit. Peers may have a higher one, as in a rolling change, and a

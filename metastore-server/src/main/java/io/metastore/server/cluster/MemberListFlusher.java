@@ -31,9 +31,9 @@ public final class MemberListFlusher {
     /**
      * Assumes that the current member list is durable.
      *
-     * @param hasRoom whether the disk has room for a flush, at this moment
+     * @param hasRoom whether the disk currently has enough free space for a flush
      * @param flush persists the applied state
-     * @param executor may wait for the disk
+     * @param executor may block on disk I/O
      */
     public MemberListFlusher(MemberStore members, BooleanSupplier hasRoom, Runnable flush, Executor executor) {
         this.members = members;

@@ -8,12 +8,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The settings of a start, written as a configuration file. What somebody has set says who; the rest is a comment that tells what
- * it comes to. So a member that reads the file starts as one that is given the same flags.
+ * Prints the effective settings as a configuration file. Explicit settings name their source, and defaults appear as
+ * comments. A member that reads the file therefore starts as it would with the same flags.
  */
 public final class PrintedConfig {
     private static final String COMMENT = "# ";
-    /** Takes one value only, and is no key of a file. */
+    /** This flag accepts only one value and has no key in a configuration file. */
     private static final Set<Flag> LEFT_OUT = Set.of(Flag.DISCOVERY_FALLBACK);
 
     private final Options options;
@@ -26,9 +26,9 @@ public final class PrintedConfig {
     }
 
     /**
-     * Writes it.
+     * Returns the text of the configuration file.
      *
-     * @param config made of the options
+     * @param config the configuration built from {@code options}
      */
     public static String text(Options options, ServerConfig config) {
         return new PrintedConfig(options, config).write();
@@ -50,7 +50,7 @@ public final class PrintedConfig {
         return text.toString();
     }
 
-    /** What has no effect is not worth a line unless somebody has set it. */
+    /** A flag that has no effect is shown only if it is set explicitly. */
     private boolean isShown(Flag flag) {
         return flag.group() != FlagGroup.START
                 && !LEFT_OUT.contains(flag)
@@ -75,7 +75,7 @@ public final class PrintedConfig {
         text.append(isSet ? "  # " + options.sourceOf(flag) : "").append('\n');
     }
 
-    /** What a flag means that nobody has set, where its default does not say it. */
+    /** Returns the effective value of an unset flag, which can differ from its declared default. */
     private String comesTo(Flag flag) {
         return switch (flag) {
             case DATA_DIR -> config.dataDir().toString();
@@ -99,7 +99,7 @@ public final class PrintedConfig {
                 .collect(Collectors.joining(", ", "[", "]"));
     }
 
-    /** As etcd's files have it too: durations are whole nanoseconds. */
+    /** Formats a value for the file. As in etcd, durations are integer nanoseconds. */
     private static String written(FlagKind kind, String value) {
         return switch (kind) {
             case BOOL -> FlagKind.asBool(value).map(String::valueOf).orElseGet(() -> JsonText.quote(value));

@@ -327,7 +327,7 @@ public record ServerConfig(
         return Urls.parseForClients(flag.flagName(), options.get(flag), problems);
     }
 
-    /** Splits a comma-separated list, which may be empty (etcd: flags.UniqueStringsMapFromFlag). */
+    /** Returns whether the feature gates enable lease checkpoints. */
     private static boolean leaseCheckpoints(Options options, List<String> problems) {
         String text = options.get(Flag.FEATURE_GATES);
         Optional<String> problem = FeatureGates.problemWith(text);

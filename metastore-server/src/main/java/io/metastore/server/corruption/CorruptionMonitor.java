@@ -31,7 +31,7 @@ public final class CorruptionMonitor {
     private final PeerHashes hashes;
     private final Function<Command, CompletableFuture<?>> submit;
     private final AtomicLong lastChecked = new AtomicLong();
-    // Of the maintenance thread.
+    // Confined to the maintenance thread.
     private CompletableFuture<?> states = CompletableFuture.completedFuture(null);
     private CompletableFuture<?> compactions = CompletableFuture.completedFuture(null);
 
@@ -107,7 +107,7 @@ public final class CorruptionMonitor {
         return applied;
     }
 
-    /** The newest first: if all have that one and agree, they agree on the earlier ones too. */
+    /** Compares the newest compaction first: if its hash matches on all members, the earlier ones match too. */
     private CompletableFuture<Void> compactions(Iterator<KvHash> newestFirst) {
         if (!newestFirst.hasNext()) {
             return CompletableFuture.completedFuture(null);

@@ -11,18 +11,18 @@ sealed interface PeerHash {
     long member();
 
     /**
-     * It has one.
+     * The peer returned a hash.
      *
-     * @param compactRevision that the hash was made under; -1 for none
-     * @param currentRevision where the member was after it
+     * @param compactRevision the compact revision when the hash was computed; -1 for none
+     * @param currentRevision the peer's revision after hashing
      */
     record Told(long member, int hash, long compactRevision, long currentRevision) implements PeerHash {}
 
     /**
-     * It has none, or does not answer.
+     * The peer returned no hash or did not respond.
      *
-     * @param error COMPACTED or FUTURE_REVISION if that is why; null for everything else
-     * @param why for the log
+     * @param error COMPACTED or FUTURE_REVISION if that is the cause; otherwise null
+     * @param why the reason to log
      */
     record Silent(long member, @Nullable EtcdError error, String why) implements PeerHash {}
 }

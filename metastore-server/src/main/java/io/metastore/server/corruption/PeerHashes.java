@@ -44,7 +44,7 @@ public final class PeerHashes {
         peers.handle(HASH_KV, (from, body, reply) -> answer(body, reply));
     }
 
-    /** Of this member; fails as {@link StateMachine#hashKv} does, or if too much is asked of the thread. */
+    /** Computes the local hash. Fails as {@link StateMachine#hashKv} does, or if the admin thread is overloaded. */
     CompletableFuture<KvHash> here(long revision) {
         try {
             return CompletableFuture.supplyAsync(() -> state.hashKv(revision), admin);
@@ -53,7 +53,7 @@ public final class PeerHashes {
         }
     }
 
-    /** Of others, all at a time; does not fail. */
+    /** Requests the hashes of the peers concurrently. The future never fails. */
     CompletableFuture<List<PeerHash>> of(Collection<Long> members, long revision) {
         byte[] query = HashQuery.newBuilder().setRevision(revision).build().toByteArray();
         List<CompletableFuture<PeerHash>> answers = new ArrayList<>();
@@ -66,7 +66,7 @@ public final class PeerHashes {
                 .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Waits until another is connected to, or cannot be for now. */
+    /** Waits until the peer is connected or proves unreachable for now. */
     void awaitConnection(long member) throws InterruptedException {
         try (PeerTransport.Client client = peers.connect(member)) {
             var unused = client.awaitReachable(member, timeout.toMillis());

@@ -21,10 +21,10 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
     static final long EVERYBODY = 0;
 
     /**
-     * Of states (etcd: corrupt.go, PeriodicCheck). One member is accused at most: the first that is found.
+     * Compares state hashes and reports only the first member that differs (etcd: corrupt.go, PeriodicCheck).
      *
-     * @param before the leader's, at whose revision the others were asked
-     * @param after the leader's, once all that the others can have known is applied here
+     * @param before the leader's hash, at the revision that it requested from its peers
+     * @param after the leader's hash after it has applied every entry that its peers could have applied
      */
     static Verdict ofStates(long self, KvHash before, KvHash after, List<PeerHash> others) {
         if (before.hashRevision() == after.hashRevision()
@@ -64,8 +64,8 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
     }
 
     /**
-     * Of one compaction (etcd: corrupt.go, checkPeerHashes): whoever does not have the hash that a majority of all members
-     * has is accused; without such a majority, the cluster.
+     * Compares the hashes of one compaction (etcd: corrupt.go, checkPeerHashes). Reports the members that differ from a
+     * majority of all members, or the whole cluster if no hash has a majority.
      */
     static Verdict ofCompaction(long self, KvHash mine, List<PeerHash> others) {
         Map<Integer, NavigableSet<Long>> byHash = new TreeMap<>();

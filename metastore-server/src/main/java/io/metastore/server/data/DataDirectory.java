@@ -43,7 +43,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private final Path member;
     private final DirectoryLock lock;
-    /** Held where the log is elsewhere. */
+    /** Held only if the Raft log is in a separate WAL directory. */
     private volatile @Nullable DirectoryLock logLock;
 
     private DataDirectory(Path member, DirectoryLock lock) {
@@ -208,7 +208,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** An etcd that is told to have its log in member/wal has it where it is without the flag; so has this member. */
+    /** member/wal is etcd's default, so a WAL directory inside the member directory selects the default location. */
     private boolean isInside(Path walDir) {
         return isWithin(walDir, member);
     }
@@ -233,7 +233,7 @@ public final class DataDirectory implements AutoCloseable {
         restrictToOwner(place);
         make(raft());
         restrictToOwner(raft());
-        // A log within the data directory is found when that has been moved, or is mounted elsewhere.
+        // A relative link to a log inside the data directory survives moving or remounting that directory.
         Path target = place.toRealPath();
         boolean movesAlong = target.startsWith(raft().resolve("../..").toRealPath());
         Files.createSymbolicLink(log(), movesAlong ? raft().toRealPath().relativize(target) : place);
@@ -249,7 +249,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** A copy of this directory leads to the same log. */
+    /** Locks the log itself, because a copy of this data directory links to the same log. */
     private void lockLog() throws IOException, StartException {
         DirectoryLock held = DirectoryLock.tryAcquire(log());
         if (held == null) {
@@ -258,7 +258,7 @@ public final class DataDirectory implements AutoCloseable {
         logLock = held;
     }
 
-    /** With those above it that are missing; they are still there when the power has gone. */
+    /** Durably creates the directory and any missing parents. */
     private static void make(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -273,7 +273,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Has the names of what is in a directory survive a power cut. */
+    /** Fsyncs a directory, so that its entries survive a power failure. */
     public static void force(Path directory) throws IOException {
         Fsync.force(directory);
     }

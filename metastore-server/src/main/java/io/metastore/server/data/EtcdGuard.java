@@ -28,7 +28,7 @@ final class EtcdGuard {
         return Files.isRegularFile(member.resolve(SNAP));
     }
 
-    /** Makes etcd fail on this member directory. The guard file is empty, so a full disk has room for it. */
+    /** Makes etcd fail on this member directory. The guard file is empty, so it fits on a full disk. */
     static void install(Path member) throws IOException {
         if (!isInstalled(member)) {
             if (Files.exists(member.resolve(SNAP))) {

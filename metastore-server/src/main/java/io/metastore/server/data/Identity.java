@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  * first votes or serves.
  */
 public record Identity(long clusterId, long memberId) {
-    /** 2: the raft log knows members by their ids. */
+    /** Since format 2, the Raft log identifies members by ID. */
     private static final int FORMAT = 2;
 
     /**
@@ -53,7 +53,7 @@ public record Identity(long clusterId, long memberId) {
             Identity identity = new Identity(
                     Long.parseUnsignedLong(properties.getProperty("cluster-id", ""), 16),
                     Long.parseUnsignedLong(properties.getProperty("member-id", ""), 16));
-            // Earlier versions wrote no checksum. A file that is cut short has none either, and perhaps half an id.
+            // Earlier versions wrote no checksum. A truncated file has none either, and may end in a partial ID.
             if (!text.endsWith("\n")
                     || !properties.getProperty("checksum", identity.checksum()).equals(identity.checksum())) {
                 throw new StartException("identity file %s is damaged: truncated or checksum mismatch".formatted(file));
@@ -94,7 +94,7 @@ public record Identity(long clusterId, long memberId) {
         }
     }
 
-    /** One flipped bit can make another id of an id, which reads as well. */
+    /** Detects a flipped bit, which could turn an ID into another valid ID. */
     private String checksum() {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(2 * Long.BYTES)

@@ -29,7 +29,10 @@ public final class SpaceAlarm {
     private final BooleanSupplier storageFull;
     private final long memberId;
     private final AtomicReference<@Nullable CompletableFuture<?>> raising = new AtomicReference<>();
-    /** Set from when it is logged until the alarm is committed: without a leader it is tried for each refused request. */
+    /**
+     * Suppresses further warnings until the alarm is committed. Without a leader, every rejected request proposes the
+     * alarm again.
+     */
     private final AtomicBoolean told = new AtomicBoolean();
 
     private volatile @Nullable Throttle throttle;
@@ -115,7 +118,7 @@ public final class SpaceAlarm {
             return underWay;
         }
         if (isRaised()) {
-            // It was on its way at the first look, and has arrived since.
+            // An in-flight alarm was applied after the first check.
             raising.set(null);
             committed.complete(null);
             return committed;
@@ -135,7 +138,7 @@ public final class SpaceAlarm {
         var unused = submit.apply(new Command.Alarm(alarm)).whenComplete((outcome, failure) -> {
             raising.set(null);
             if (failure == null) {
-                told.set(false); // the next time it is news again
+                told.set(false); // log the next alarm again
                 committed.complete(null);
             } else {
                 committed.completeExceptionally(failure);

@@ -23,10 +23,10 @@ public final class SpaceGuard {
     private final List<Place> watched;
     private volatile boolean full;
 
-    /** Where something is written, and how much room there has to be. */
+    /** A monitored location and the free space that it requires. */
     private record Place(Path directory, long leastFreeBytes) {}
 
-    /** A place with too little room. */
+    /** A location with too little free space. */
     private record Shortage(Place place, long freeBytes) {}
 
     private SpaceGuard(List<Place> watched) {
@@ -93,7 +93,7 @@ public final class SpaceGuard {
         return directory.toFile();
     }
 
-    /** Null if there is room everywhere. */
+    /** Returns null if every location has enough free space. */
     private @Nullable Shortage shortage() throws IOException {
         for (Place place : watched) {
             long free = existing(place.directory()).getUsableSpace();

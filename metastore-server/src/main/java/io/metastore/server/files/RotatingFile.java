@@ -63,10 +63,10 @@ public final class RotatingFile extends OutputStream {
     }
 
     /**
-     * What is appended to a file, which is made if it is not there. Unlike a channel that is opened with a mode, the stream is
-     * not closed when a thread is interrupted that writes to it.
+     * Opens a file for appending, and creates it if needed. Unlike a channel opened with permissions, the stream stays
+     * open when a writing thread is interrupted.
      *
-     * @param mode of a new file, where the file system knows modes
+     * @param mode the permissions of a new file, if the file system supports them
      */
     private static OutputStream appending(Path file, Set<PosixFilePermission> mode) throws IOException {
         if (knowsModes(file)) {
@@ -77,7 +77,7 @@ public final class RotatingFile extends OutputStream {
         return Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
-    /** Opened for reading too, because that waits for nobody on the other end; and a write that waits can be interrupted. */
+    /** Opens a pipe read-write, so that opening does not wait for a reader. A blocked write can be interrupted. */
     private static OutputStream pipe(Path file) throws IOException {
         return Channels.newOutputStream(Files.newByteChannel(file, StandardOpenOption.READ, StandardOpenOption.WRITE));
     }
@@ -118,16 +118,16 @@ public final class RotatingFile extends OutputStream {
     }
 
     private void rotate() throws IOException {
-        out.flush(); // should that fail, the file is still in its place
+        out.flush(); // if this fails, the file has not been renamed yet
         Set<PosixFilePermission> mode = OWNER_ONLY;
-        if (Files.exists(file)) { // else somebody has removed it, or the last rotation came only so far
+        if (Files.exists(file)) { // missing after a deletion or an incomplete rotation
             mode = modeOf(file);
             Path aside = file.resolveSibling(nameAt(clock.instant()));
             if (!Files.exists(aside)) {
                 Files.move(file, aside);
             }
         }
-        // Of two rotations in one millisecond the second only goes on with the file it has.
+        // A second rotation in the same millisecond keeps appending to the current file.
         OutputStream next = appending(file, mode);
         out.close();
         out = next;
@@ -154,7 +154,7 @@ public final class RotatingFile extends OutputStream {
         return dot < 0 ? "" : name.substring(dot);
     }
 
-    /** A file set aside, and when. */
+    /** A rotated file and the time of its rotation. */
     private record Aside(Path path, Instant at) {}
 
     private void tidy() {
@@ -172,7 +172,7 @@ public final class RotatingFile extends OutputStream {
                 }
             }
         } catch (IOException failure) {
-            // The log itself cannot be used to tell; it goes on.
+            // The log cannot report its own errors. Logging continues.
             System.err.println("log files of " + file + " could not be compressed or pruned: " + failure);
         }
     }
@@ -215,7 +215,7 @@ public final class RotatingFile extends OutputStream {
         Files.delete(path);
     }
 
-    /** For tests: waits until what was set aside is tidied. */
+    /** For tests: waits until the rotated files are compressed and pruned. */
     void awaitTidied() throws InterruptedException {
         Thread thread = tidying;
         if (thread != null) {

@@ -13,7 +13,7 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
     private int noted;
     private boolean ended;
 
-    /** @param noRoom told once, and has to close the connection: nothing more is read of it */
+    /** @param noRoom runs once if memory is exhausted, and must close the connection; decoding stops */
     BoundedFrameDecoder(int maxFrameBytes, BodyMemory memory, Runnable noRoom) {
         super(/* expectMaskedFrames= */ true, /* allowExtensions= */ false, maxFrameBytes);
         this.memory = memory;
@@ -26,9 +26,9 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
             ReferenceCountUtil.release(message);
             return;
         }
-        giveBack(); // a frame that is whole now is counted by its call
+        giveBack(); // a completed frame is charged to its call
         super.channelRead(context, message);
-        // Not the bytes in it: for one byte of the next frame all the room of a long one is kept.
+        // Charge the capacity: one byte of the next frame retains the whole buffer of a large frame.
         int held = internalBuffer().capacity();
         if (memory.change(0, held)) {
             noted = held;

@@ -30,10 +30,10 @@ record CallHeaders(Metadata metadata, CallOptions options) {
     private static final Pattern TEXT = Pattern.compile("[ -~]*");
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/]*");
     private static final Pattern TIMEOUT = Pattern.compile("([-+]?[0-9]{1,19})([HMSmun])");
-    /** Longer is as good as none. */
+    /** A longer timeout is effectively unlimited. */
     private static final long MAX_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(36_500);
 
-    /** With no more than a token, or without one. */
+    /** Creates headers that carry only the token, if there is one. */
     static CallHeaders ofToken(@Nullable String authorization) {
         Metadata metadata = new Metadata();
         if (authorization != null) {
@@ -45,7 +45,7 @@ record CallHeaders(Metadata metadata, CallOptions options) {
     /**
      * Reads the headers of a request.
      *
-     * @throws JsonException with grpc-gateway's words, if a deadline or a binary value is malformed
+     * @throws JsonException with grpc-gateway's message, if a deadline or a binary value is malformed
      */
     static CallHeaders of(HttpHeaders headers) throws JsonException {
         Metadata metadata = new Metadata();
@@ -61,13 +61,13 @@ record CallHeaders(Metadata metadata, CallOptions options) {
         return new CallHeaders(metadata, timeout == null || timeout.isEmpty() ? CallOptions.DEFAULT : within(timeout));
     }
 
-    /** Tells the services for whom the call is made. */
+    /** Adds the original client to the call's metadata. */
     CallHeaders from(SocketAddress client, String via) {
         Origin.tell(metadata, client, via);
         return this;
     }
 
-    /** The method that a form may ask for in place of its own; null if it does not. */
+    /** Returns the HTTP method override of a form request, or null if it has none. */
     static @Nullable String methodOverride(HttpHeaders headers) {
         String method = headers.get("x-http-method-override");
         boolean form = "application/x-www-form-urlencoded".equals(headers.get(HttpHeaderNames.CONTENT_TYPE));
@@ -107,7 +107,7 @@ record CallHeaders(Metadata metadata, CallOptions options) {
         }
     }
 
-    /** As Go writes names of headers: a capital at the start of each word. */
+    /** Capitalizes each word of a header name, as Go does. */
     private static String canonical(String name) {
         StringBuilder canonical = new StringBuilder(name);
         for (int i = 0; i < name.length(); i++) {

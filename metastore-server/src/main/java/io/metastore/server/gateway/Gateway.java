@@ -10,7 +10,7 @@ import java.util.Set;
  * checks apply.
  */
 public final class Gateway {
-    /** As in requests over gRPC. */
+    /** The same nesting limit as for gRPC requests. */
     static final int MAX_MESSAGE_DEPTH = 300;
 
     /** Names the gateway in the audit log and in client statistics. */
@@ -19,13 +19,13 @@ public final class Gateway {
     private final Parts parts;
 
     /**
-     * What a gateway is made of.
+     * The gateway's dependencies and limits.
      *
-     * @param member the way to the services
-     * @param maxMessageBytes largest request message; a larger one is refused with grpc-go's text
-     * @param maxBodyBytes what is held of a body that is no whole request yet
-     * @param bodies for all of these together
-     * @param memory for large answers
+     * @param member the channel to the member's services
+     * @param maxMessageBytes the largest request message; a larger one is rejected with grpc-go's text
+     * @param maxBodyBytes the most bytes buffered for one incomplete request
+     * @param bodies limits the memory of all incomplete requests together
+     * @param memory limits the memory of large responses
      */
     record Parts(Channel member, int maxMessageBytes, int maxBodyBytes, BodyMemory bodies, ResponseMemory memory) {}
 
@@ -38,7 +38,7 @@ public final class Gateway {
      * @param memory is charged for large responses and partly received requests
      */
     public Gateway(Channel member, int maxMessageBytes, int transportLimitBytes, MemoryAccount memory) {
-        // Base64 makes four bytes of three.
+        // Base64 encodes three bytes as four.
         int maxBodyBytes = (int) Math.min(Integer.MAX_VALUE / 2, transportLimitBytes * 3L / 2);
         parts = new Parts(member, maxMessageBytes, maxBodyBytes, new BodyMemory(memory), new ResponseMemory(memory));
     }

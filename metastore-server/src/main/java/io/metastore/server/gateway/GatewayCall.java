@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * reads, and requests are forwarded only while the service accepts them.
  */
 final class GatewayCall extends ClientCall.Listener<InputStream> {
-    /** What may wait here for a service that does not take requests, before reading stops; in bytes. */
+    /** Reading from the client pauses when this many bytes are buffered for a service that is not ready. */
     private static final int MAX_WAITING_BYTES = 64 << 10;
     /** A message's JSON is seldom more than twice as long, and two thirds more for base64. */
     private static final int FIRST_BUFFER_BYTES = 256;
@@ -45,7 +45,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private final ResponseSink sink;
     private final Executor loop;
     private final JsonValues requests = new JsonValues();
-    /** What {@link BodyMemory} has noted for them. */
+    /** The bytes charged to {@link BodyMemory} for the buffered requests. */
     private int bodyMemory;
 
     private final ClientCall<Message, InputStream> call;
@@ -54,7 +54,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private boolean halfClosed;
     private boolean readingStopped;
     private boolean answerWanted;
-    // Of a method with one answer: written before the call's end is told.
+    // The response of a unary method. It is set before the event loop learns that the call has closed.
     private volatile ResponseMemory.@Nullable Held answer;
     private volatile Status noAnswer = Status.INTERNAL.withDescription("no answer");
 
@@ -67,13 +67,13 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         this.call = parts.member().newCall(route.method(), headers.options());
     }
 
-    /** Has the time for the call run out before it began? */
+    /** Whether the deadline expired before the call started. */
     private boolean isLate() {
         Deadline deadline = headers.options().getDeadline();
         return deadline != null && deadline.isExpired();
     }
 
-    /** Takes the body from now on; a method that takes many requests is called at once. */
+    /** Starts accepting the body. A client-streaming method is called immediately. */
     void start() {
         if (route.clientStreams()) {
             if (isLate()) {
@@ -84,9 +84,9 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         }
     }
 
-    // ---- what the client sends
+    // ---- client input
 
-    /** More of the body. */
+    /** Receives the next chunk of the body. */
     void body(ByteBuf bytes) {
         if (state == State.ENDED || halfClosed) {
             return;
@@ -106,7 +106,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         }
     }
 
-    /** The body is over. */
+    /** Handles the end of the body. */
     void bodyEnd() {
         requestsEnded = true;
         if (state == State.ENDED || halfClosed) {
@@ -119,21 +119,21 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         }
     }
 
-    /** The rest of the body cannot be read. */
+    /** Fails the call because the rest of the body is unreadable. */
     void bodyMalformed() {
         if (state != State.ENDED) {
             fail(Status.INVALID_ARGUMENT.withDescription("malformed chunked encoding"));
         }
     }
 
-    /** Starts a call that takes one request if that request is here, though the body may go on. */
+    /** Starts a single-request call once its request is complete, even if the body is not. */
     void frameEnd() {
         if (state == State.READING) {
             sendOnly(false);
         }
     }
 
-    /** The client has gone away. */
+    /** Cancels the call because the client has disconnected. */
     void cancel() {
         if (state == State.CALLING) {
             call.cancel("the client disconnected", null);
@@ -146,14 +146,14 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         dropBody();
     }
 
-    /** What has come in is not needed any more: the connection may stay open for long. */
+    /** Releases the buffered body, because the connection may stay open for a long time. */
     private void dropBody() {
         requests.clear();
         parts.bodies().change(bodyMemory, 0);
         bodyMemory = 0;
     }
 
-    /** The client takes answers again. */
+    /** Resumes sending responses when the connection becomes writable. */
     void writable() {
         if (state == State.CALLING && answerWanted && sink.isWritable()) {
             answerWanted = false;
@@ -164,7 +164,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private void begin() {
         state = State.CALLING;
         call.start(this, headers.metadata());
-        call.request(route.serverStreams() ? 1 : 2); // in a call with one answer, to notice a second
+        call.request(route.serverStreams() ? 1 : 2); // detects a second response to a unary call
     }
 
     private void sendOnly(boolean ended) {
@@ -196,7 +196,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         halfClose();
     }
 
-    /** A request that is malformed ends the requests, and nobody is told (grpc-gateway logs it). */
+    /** Forwards buffered requests. A malformed request silently closes the request stream (grpc-gateway logs it). */
     private void sendRequests() {
         try {
             while (state == State.CALLING && !halfClosed && call.isReady()) {
@@ -246,7 +246,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
                 Locale.ROOT, "grpc: received message larger than max (%d vs. %d)", bytes, parts.maxMessageBytes()));
     }
 
-    // ---- what the service answers
+    // ---- service responses
 
     @Override
     public void onMessage(InputStream bytes) {
@@ -274,12 +274,12 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         }
     }
 
-    /** Answers of a stream are told in their order, so all of them take the same way. */
+    /** Always queues the task on the event loop, so that a stream's responses stay in order. */
     private void onLoop(Runnable task) {
         try {
             loop.execute(task);
         } catch (RejectedExecutionException stopped) {
-            // The event loops are gone, and the connection with them.
+            // The event loops have shut down, which also closed the connection.
         }
     }
 
@@ -359,7 +359,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         }
     }
 
-    /** Answers with a failure and nothing else. */
+    /** Sends an error as the whole response. */
     static void refuse(Status status, ResponseSink sink, ByteBuf json) {
         HttpStatus.write(status, json, false);
         sink.whole(

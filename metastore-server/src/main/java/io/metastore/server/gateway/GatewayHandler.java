@@ -32,7 +32,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private @Nullable GatewayCall call;
     private @Nullable HttpResponseWriter answer;
     private @Nullable Status refusal;
-    /** A form's body was read in search of parameters. */
+    /** Whether to ignore the body, as Go consumes a form's body when it parses the parameters. */
     private boolean bodyless;
 
     GatewayHandler(Gateway.Parts parts) {
@@ -78,7 +78,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     }
 
     static String pathOf(HttpRequest request) {
-        // A number sign is a part of the path to Go.
+        // Go treats '#' as part of the path.
         return new QueryStringDecoder(request.uri().replace("#", "%23")).path();
     }
 

@@ -10,7 +10,7 @@ final class GoQuote {
 
     private GoQuote() {}
 
-    /** A byte in single quotes, taken for the character of that number (Go: encoding/json quoteChar). */
+    /** Single-quotes a byte, interpreted as a code point (Go: encoding/json quoteChar). */
     static String character(byte value) {
         return switch (value) {
             case '\'' -> "'\\''";

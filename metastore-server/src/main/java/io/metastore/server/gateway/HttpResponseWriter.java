@@ -111,14 +111,14 @@ final class HttpResponseWriter implements ResponseSink {
         }
     }
 
-    /** Go knows no name for the status of what the client has cancelled. */
+    /** Go has no reason phrase for 499, the status of a request that the client canceled. */
     private static HttpResponseStatus status(int httpStatus) {
         return httpStatus == 499
                 ? new HttpResponseStatus(httpStatus, "status code 499")
                 : HttpResponseStatus.valueOf(httpStatus);
     }
 
-    /** What comes together leaves in one flush. */
+    /** Coalesces consecutive writes into one flush. */
     private ChannelFuture write(Object message, boolean last) {
         ChannelFuture written = context.write(message);
         if (last) {

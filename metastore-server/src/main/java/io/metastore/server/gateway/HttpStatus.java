@@ -34,7 +34,7 @@ public final class HttpStatus {
         };
     }
 
-    /** What failed, in the words of grpc-go where gRPC has words of its own. */
+    /** Returns the error message, with grpc-go's text in place of grpc-java's own. */
     static String messageOf(Status status) {
         String description = status.getDescription() == null ? "" : status.getDescription();
         boolean ofGrpc = status.getCode() == Status.Code.DEADLINE_EXCEEDED && !description.startsWith("etcdserver: ");

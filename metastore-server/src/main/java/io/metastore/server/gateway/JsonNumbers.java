@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 final class JsonNumbers {
     private static final Pattern NUMBER = Pattern.compile("(-?)(0|[1-9][0-9]*)(?:\\.([0-9]+))?(?:[eE]([-+]?[0-9]+))?");
     private static final Pattern WORD = Pattern.compile("[-+._a-zA-Z0-9]+");
-    /** More do not fit 64 bits. */
+    /** A number with more digits does not fit in 64 bits. */
     private static final int MAX_DIGITS = 20;
 
     private static final int MAX_SHORT = 18;
 
     private JsonNumbers() {}
 
-    /** The number, or null if the text is none, has a fraction or too many digits (Go: normalizeToIntString). */
+    /** Returns null if the text is not a number, or has a fraction or too many digits (Go: normalizeToIntString). */
     static @Nullable BigInteger integer(String text) {
         if (isShort(text)) {
             return BigInteger.valueOf(Long.parseLong(text));
@@ -47,7 +47,7 @@ final class JsonNumbers {
         return new BigInteger(parts.group(1) + digits);
     }
 
-    /** The number that a text begins with: what follows it after some other sign is not looked at (protobuf-go 1.36). */
+    /** Parses the number at the start of the text, and ignores anything after a delimiter (protobuf-go 1.36). */
     static @Nullable BigInteger integerIn(String text) {
         if (!text.equals(text.strip())) {
             return null;

@@ -33,11 +33,11 @@ final class JsonScanner {
     }
 
     private State state = State.VALUE;
-    /** Set: an object is open at this depth; else an array. */
+    /** One bit per depth: set for an object, clear for an array. */
     private final BitSet objects = new BitSet();
 
     private int depth;
-    /** The string that is read is a name. */
+    /** Whether the current string is a field name. */
     private boolean name;
 
     private int hexDigits;
@@ -45,12 +45,12 @@ final class JsonScanner {
     private int literalRead;
     private boolean begun;
 
-    /** Has any byte of the value been seen, other than space? */
+    /** Whether the scanner has seen a non-whitespace byte of the value. */
     boolean begun() {
         return begun;
     }
 
-    /** May the input end here, which it may only after a number? */
+    /** Whether the end of input completes the value, which is true only for a top-level number. */
     boolean mayEnd() {
         return depth == 0
                 && switch (state) {
@@ -59,7 +59,7 @@ final class JsonScanner {
                 };
     }
 
-    /** Ready for the next value. */
+    /** Prepares the scanner for the next value. */
     void reset() {
         state = State.VALUE;
         objects.clear();
@@ -68,10 +68,10 @@ final class JsonScanner {
     }
 
     /**
-     * Takes in bytes up to the end of the value.
+     * Consumes bytes up to the end of the value.
      *
-     * @return where the value ends, exclusive, or -1 if it goes on
-     * @throws JsonException if no value can begin with what came in
+     * @return the exclusive end of the value, or -1 if it is incomplete
+     * @throws JsonException if the input is not a prefix of valid JSON
      */
     int scan(byte[] source, int from, int to) throws JsonException {
         int at = from;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * protobuf does but Go's JSON parser does not (Go: protobuf/internal/encoding/json).
  */
 final class JsonTokens {
-    /** What a token is. Colons and commas are passed over: they are where they belong. */
+    /** The type of a token. Colons and commas are skipped, because the scanner has validated them. */
     enum Kind {
         OBJECT,
         OBJECT_END,
@@ -62,20 +62,20 @@ final class JsonTokens {
         return kind;
     }
 
-    /** What the next token is, without reading it. */
+    /** Returns the type of the next token without consuming it. */
     Kind peek() {
         skipSpace();
         return peekKind();
     }
 
-    /** Reads over a value, whatever it is, as deep as the scanner lets it be. */
+    /** Skips a value of any type. Only the scanner limits its depth. */
     void skipValue() throws JsonException {
         int depth = 0;
         do {
             switch (next()) {
                 case OBJECT, ARRAY -> depth++;
                 case OBJECT_END, ARRAY_END -> depth--;
-                default -> {} // of no interest
+                default -> {} // the depth is unchanged
             }
         } while (depth > 0);
     }
@@ -85,7 +85,7 @@ final class JsonTokens {
         return text == null ? "" : text;
     }
 
-    /** The token that was read last, as it is written. */
+    /** Returns the source text of the last token. */
     String raw() {
         return new String(source, tokenFrom, tokenTo - tokenFrom, StandardCharsets.UTF_8);
     }
@@ -94,12 +94,12 @@ final class JsonTokens {
         return tokenFrom;
     }
 
-    /** A failure at a place that {@link #position} told, as Go's protobuf words it. */
+    /** Creates an error at a {@link #position}, in the format of Go's protobuf. */
     JsonException failure(int position, String what) {
         return new JsonException("proto: (line %s): %s".formatted(place(position), what));
     }
 
-    /** The token that was read last is none that may stand there. */
+    /** Creates the error for an unexpected last token. */
     JsonException unexpected() {
         return syntax("unexpected token " + raw());
     }
@@ -171,7 +171,7 @@ final class JsonTokens {
         at = i + 1;
     }
 
-    /** Copies one character of UTF-8 and tells its length. */
+    /** Copies one UTF-8 character and returns its length. */
     private int character(int at, ByteArrayOutputStream target) throws JsonException {
         int length = utf8Length(at);
         if (length == 0) {
@@ -181,7 +181,7 @@ final class JsonTokens {
         return length;
     }
 
-    /** In bytes; 0 if it is no character in its shortest form. */
+    /** Returns the character's length in bytes; 0 for an invalid or overlong encoding. */
     private int utf8Length(int at) {
         int first = source[at] & 0xff;
         if (first < 0x80) {

@@ -16,7 +16,7 @@ final class JsonValues {
     private int scanned;
     private int end;
 
-    /** One value: where it lies among the bytes that have come in, until the next ones do. */
+    /** The location of one value in the buffer. It is valid until more bytes arrive. */
     static final class Value {
         private final byte[] bytes;
         private final int from;
@@ -42,17 +42,17 @@ final class JsonValues {
         }
     }
 
-    /** In bytes: what has come in and was not taken out yet. */
+    /** The number of bytes received but not yet consumed. */
     int held() {
         return end - start;
     }
 
-    /** In bytes: the memory for that, and for what will follow. */
+    /** The allocated size of the buffer in bytes. */
     int capacity() {
         return bytes.length;
     }
 
-    /** Forgets what has come in; a value that was taken out stays as it is. */
+    /** Discards the buffered bytes. A value that was already returned stays valid. */
     void clear() {
         bytes = NONE;
         start = 0;
@@ -84,10 +84,10 @@ final class JsonValues {
     }
 
     /**
-     * The next value, or null if there is none (yet).
+     * Returns the next value, or null if no complete value is buffered.
      *
-     * @param ended whether nothing more will come
-     * @throws JsonException if it is no JSON, or ends too early
+     * @param ended whether the input is complete
+     * @throws JsonException if the JSON is invalid or truncated
      */
     @Nullable
     Value next(boolean ended) throws JsonException {

@@ -34,7 +34,7 @@ final class MessageReader {
         this.maxDepth = maxDepth;
     }
 
-    /** The message nests deeper than is taken. */
+    /** The message exceeds the nesting limit. */
     static final class TooDeepException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -46,8 +46,8 @@ final class MessageReader {
     /**
      * Reads a message.
      *
-     * @param maxDepth of messages in messages
-     * @throws JsonException if the value does not fit the message
+     * @param maxDepth the nesting limit for messages
+     * @throws JsonException if the value does not match the message type
      */
     static Message read(JsonValues.Value value, Message prototype, MessageShape shape, int maxDepth)
             throws JsonException, TooDeepException {
@@ -116,7 +116,7 @@ final class MessageReader {
         tokens.next();
     }
 
-    /** Null if it is passed over. */
+    /** Returns null if the value is skipped. */
     private @Nullable Object readValue(Message.Builder parent, Field field) throws JsonException, TooDeepException {
         if (!field.holdsMessages()) {
             return readScalar(field.descriptor());
@@ -185,7 +185,7 @@ final class MessageReader {
                 : (Object) number.longValue();
     }
 
-    /** Null if it is none. */
+    /** Returns null if the text is not valid base64. */
     private static @Nullable ByteString base64(String text) {
         if (text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0) {
             return base64(text.replace("\n", "").replace("\r", ""), text.length() % 4 == 0);
@@ -195,7 +195,7 @@ final class MessageReader {
 
     private static @Nullable ByteString base64(String text, boolean padded) {
         boolean urlSafe = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
-        // Java takes unpadded text too, Go only where the text as it was written has no length of four.
+        // Java always accepts unpadded text; Go only if the original length is not a multiple of four.
         if (padded ? text.length() % 4 != 0 : text.indexOf('=') >= 0) {
             return null;
         }

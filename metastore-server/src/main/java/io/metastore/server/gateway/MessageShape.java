@@ -31,7 +31,7 @@ final class MessageShape {
             return descriptor;
         }
 
-        /** Its name as it is written: quoted, with a colon. */
+        /** Writes the quoted field name and a colon. */
         void writeLabel(ByteBuf target) {
             target.writeBytes(label);
         }
@@ -55,9 +55,9 @@ final class MessageShape {
         private final Map<Descriptor, MessageShape> shapes = new HashMap<>();
 
         /**
-         * The shape of a type. Not to be called once requests come in.
+         * Returns the shape of a type. Call it only before the gateway serves requests.
          *
-         * @throws IllegalStateException if the type has a field of a kind that etcd's messages do not have
+         * @throws IllegalStateException if the type has a kind of field that etcd's messages do not use
          */
         MessageShape of(Descriptor type) {
             MessageShape known = shapes.get(type);
@@ -92,12 +92,12 @@ final class MessageShape {
         }
     }
 
-    /** In the order in which they are declared, which is the order in which they are written. */
+    /** Returns the fields in declaration order, which is also their output order. */
     List<Field> fields() {
         return fields;
     }
 
-    /** By its name in the proto file, or that name in lower camel case; null if there is none. */
+    /** Finds a field by its proto name or its lowerCamelCase name; null if there is none. */
     @Nullable
     Field named(String name) {
         return byName.get(name);

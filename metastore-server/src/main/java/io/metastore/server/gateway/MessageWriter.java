@@ -26,8 +26,8 @@ final class MessageWriter {
     private final boolean inLine;
 
     /**
-     * @param inLine whether it becomes part of a line of a stream, where Go's JSON writer escapes what HTML or JavaScript would
-     *     stumble over
+     * @param inLine whether the message is part of a streamed line, in which Go escapes characters that are unsafe in
+     *     HTML or JavaScript
      */
     MessageWriter(ByteBuf target, boolean inLine) {
         this.target = target;
@@ -106,7 +106,7 @@ final class MessageWriter {
         ByteBufUtil.writeAscii(target, ascii);
     }
 
-    /** A text in quotes. */
+    /** Writes a quoted JSON string. */
     void writeText(String text) {
         target.writeByte('"');
         int plainFrom = 0;

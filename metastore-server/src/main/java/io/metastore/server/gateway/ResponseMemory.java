@@ -48,10 +48,10 @@ final class ResponseMemory {
     record Held(Message message, long bytes) {}
 
     /**
-     * Reads an answer.
+     * Parses a response.
      *
-     * @throws ResponseTooLargeException if it takes more than there is
-     * @throws io.metastore.api.EtcdException TOO_MANY_REQUESTS, if others have taken too much
+     * @throws ResponseTooLargeException if the response alone exceeds the memory limit
+     * @throws io.metastore.api.EtcdException TOO_MANY_REQUESTS, if other responses hold too much memory
      */
     Held read(InputStream answer, PrototypeMarshaller<Message> type) throws IOException {
         int size = answer.available();
@@ -98,7 +98,7 @@ final class ResponseMemory {
         }
     }
 
-    /** How many messages, texts and bytes there are within a message. */
+    /** Counts the message, string and bytes values nested in a message. */
     private static int values(CodedInputStream message, Descriptor type) throws IOException {
         int values = 0;
         for (int tag = message.readTag(); tag != 0; tag = message.readTag()) {

@@ -12,22 +12,22 @@ interface ResponseSink {
     ByteBuf buffer(int bytes);
 
     /**
-     * Sends an answer in one piece; done when the client has taken it, or is gone.
+     * Sends a complete response. The future completes when it is written or the client disconnects.
      *
-     * @param fromService whether a service answered, not the gateway or gRPC
-     * @param authenticate how the client may identify itself, where that is what it lacks
+     * @param fromService whether the response comes from a service, not from the gateway or gRPC
+     * @param authenticate the authentication challenge, if the client is unauthenticated
      */
     ChannelFuture whole(int httpStatus, ByteBuf json, boolean fromService, @Nullable String authenticate);
 
-    /** Sends a line of a stream, newline included; the first decides about the status. */
+    /** Sends a line of a stream, including its newline. The first line sets the HTTP status. */
     void line(int httpStatus, ByteBuf json, boolean fromService);
 
-    /** The stream is over. */
+    /** Completes the stream. */
     void end();
 
-    /** Does the client take what is sent to it? If not, it will be told when it does again. */
+    /** Whether the connection is writable. If not, the call is notified when it becomes writable again. */
     boolean isWritable();
 
-    /** Reading from the client stops, or goes on. */
+    /** Pauses or resumes reading from the client. */
     void read(boolean on);
 }

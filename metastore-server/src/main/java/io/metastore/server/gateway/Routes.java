@@ -37,7 +37,7 @@ final class Routes {
             LockGrpc.getServiceDescriptor(),
             ElectionGrpc.getServiceDescriptor());
 
-    /** Hands an answer over as it comes in, so that its size is known before it is read. */
+    /** Passes a response on unparsed, so that its size is known before parsing. */
     private static final MethodDescriptor.Marshaller<InputStream> UNREAD = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(InputStream answer) {
@@ -51,10 +51,10 @@ final class Routes {
     };
 
     /**
-     * A method and how its messages look.
+     * A method and its message types.
      *
      * @param prototype an empty request
-     * @param answers reads what the method answers
+     * @param answers parses the method's responses
      */
     record Route(
             MethodDescriptor<Message, InputStream> method,
@@ -71,7 +71,7 @@ final class Routes {
         }
     }
 
-    /** Made when it is first used. */
+    /** Initializes the routes on first use. */
     private static final class Etcd {
         private static final Routes ROUTES = make();
     }
@@ -82,12 +82,12 @@ final class Routes {
         this.byPath = Map.copyOf(byPath);
     }
 
-    /** The routes of all services. The first call makes them, from the descriptors of all messages: slow. */
+    /** Returns the routes of all services. The first call is slow, because it reads every message descriptor. */
     static Routes ofEtcd() {
         return Etcd.ROUTES;
     }
 
-    /** @throws IllegalStateException if an annotation asks for what the gateway does not do */
+    /** @throws IllegalStateException if an annotation uses a feature that the gateway does not support */
     private static Routes make() {
         MessageShape.Shapes shapes = new MessageShape.Shapes();
         Map<String, Route> byPath = new HashMap<>();
@@ -103,7 +103,7 @@ final class Routes {
         return new Routes(byPath);
     }
 
-    /** Null if nothing is there. */
+    /** Returns null for an unknown path. */
     @Nullable
     Route at(String path) {
         return byPath.get(path);
@@ -141,7 +141,7 @@ final class Routes {
     }
 
     private static Route route(MethodDescriptor<?, ?> method, MessageShape.Shapes shapes) {
-        @SuppressWarnings("unchecked") // generated methods are about messages
+        @SuppressWarnings("unchecked") // generated methods use protobuf messages
         MethodDescriptor<Message, Message> typed = (MethodDescriptor<Message, Message>) method;
         if (!(typed.getRequestMarshaller() instanceof MethodDescriptor.PrototypeMarshaller<Message> requests)
                 || !(typed.getResponseMarshaller() instanceof MethodDescriptor.PrototypeMarshaller<Message> answers)

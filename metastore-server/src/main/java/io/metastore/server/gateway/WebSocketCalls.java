@@ -54,7 +54,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
                 && request.headers().containsValue(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true);
     }
 
-    /** Makes the connection a WebSocket: this handler becomes its last one. */
+    /** Upgrades the connection to a WebSocket, with this handler last in the pipeline. */
     void upgrade(ChannelHandlerContext http, HttpRequest request) {
         DefaultFullHttpRequest full = new DefaultFullHttpRequest(
                 request.protocolVersion(), request.method(), request.uri(), Unpooled.EMPTY_BUFFER);
@@ -86,7 +86,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
             pipeline.addLast(this);
             begin(pipeline.context(this), route, headers);
         });
-        // Not only when the answer has left: a client can keep it from that, and send all the same.
+        // Do not wait for the handshake response to be sent: a client can stall it and still send frames.
         if (pipeline.get(WebSocketFrameDecoder.class) != null) {
             var frames = new BoundedFrameDecoder(parts.maxBodyBytes(), parts.bodies(), () -> refuseFrame(pipeline));
             pipeline.replace(WebSocketFrameDecoder.class, "frames", frames);
@@ -98,10 +98,10 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
             call.cancel();
             GatewayCall.refuse(EtcdError.TOO_MANY_REQUESTS.status(), this, buffer(128));
         }
-        pipeline.close(); // now: who does not read the refusal would keep the memory
+        pipeline.close(); // now, or a client that never reads would hold the memory
     }
 
-    /** Without any of these Netty would throw. */
+    /** Checks the handshake requirements whose absence would make Netty throw. */
     private static boolean isHandshake(HttpRequest upgrade) {
         return upgrade.method().equals(HttpMethod.GET)
                 && upgrade.headers().contains(HttpHeaderNames.SEC_WEBSOCKET_VERSION)
@@ -142,13 +142,13 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
     public void channelRead(ChannelHandlerContext mine, Object message) {
         try {
             if (message instanceof PingWebSocketFrame ping) {
-                // Who does not read could else have any number of answers wait here.
+                // Otherwise a client that does not read could queue unlimited pongs.
                 if (mine.channel().isWritable()) {
                     mine.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
                 }
             } else if (message instanceof CloseWebSocketFrame close) {
                 gone();
-                // With the client's own reason; without an answer it would take the connection for broken.
+                // Echo the close frame. Without a response the client would treat the connection as broken.
                 mine.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
             } else if (call != null && isData(message)) {
                 frame(call, (WebSocketFrame) message);
@@ -184,7 +184,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
         gone();
     }
 
-    /** Mostly a connection that was reset. The codec has told the client of what is no frame. */
+    /** Usually a connection reset. The codec has already reported any invalid frame to the client. */
     @Override
     public void exceptionCaught(ChannelHandlerContext mine, Throwable cause) {
         mine.close();
@@ -203,7 +203,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
         return context;
     }
 
-    // ---- the answer
+    // ---- responses
 
     @Override
     public ByteBuf buffer(int bytes) {

@@ -77,7 +77,7 @@ final class AccessController extends ChannelDuplexHandler {
         }
     }
 
-    /** Null if the request may go on. */
+    /** Returns an immediate response, or null if the request may proceed. */
     private @Nullable FullHttpResponse answerTo(ChannelHandlerContext context, HttpRequest request) {
         origin = null;
         if (request.decoderResult().isFailure()) {
@@ -121,7 +121,7 @@ final class AccessController extends ChannelDuplexHandler {
                 : redirect(request, clean + request.uri().substring(path.length()));
     }
 
-    /** A stream of HTTP/2 has a pipeline of its own; TLS is in that of its connection. */
+    /** An HTTP/2 stream has its own pipeline; the TLS handler is in the connection's pipeline. */
     private static boolean isSecured(Channel channel) {
         Channel connection = isHttp2Stream(channel) ? channel.parent() : channel;
         return connection.pipeline().get(SslHandler.class) != null;
@@ -171,7 +171,7 @@ final class AccessController extends ChannelDuplexHandler {
         return list.isEmpty() || list.contains(ANY) || list.contains(name);
     }
 
-    /** Without the port (Go: net.SplitHostPort); what is no host and port counts as it is. */
+    /** Strips the port (Go: net.SplitHostPort). Returns text that is not host:port unchanged. */
     static String nameOf(String host) {
         int colon = host.lastIndexOf(':');
         boolean bracketed = host.startsWith("[");

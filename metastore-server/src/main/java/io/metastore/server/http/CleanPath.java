@@ -10,13 +10,13 @@ final class CleanPath {
     private CleanPath() {}
 
     /**
-     * The path to send a client to, which is the path itself if there is nothing wrong with it.
+     * Returns the path to redirect to, or the same path if it is already clean.
      *
      * @param path absolute, still escaped, without query
      */
     static String of(String path) {
         if (path.equals("/v3")) {
-            return "/v3/"; // there is something below it
+            return "/v3/"; // the root of a subtree
         }
         if (!path.contains("//") && !path.contains("/.")) {
             return path;

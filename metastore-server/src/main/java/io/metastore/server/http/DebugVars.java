@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 final class DebugVars {
     private DebugVars() {}
 
-    /** An object of JSON: sizes in bytes, times in nanoseconds, counts since the start. */
+    /** Returns a JSON object with sizes in bytes, times in nanoseconds and counts since start-up. */
     static String json() {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         long collections = 0;
         long pausedMillis = 0;
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
-            // -1 where a collector does not count.
+            // A collector returns -1 if it has no such statistic.
             collections += Math.max(0, collector.getCollectionCount());
             pausedMillis += Math.max(0, collector.getCollectionTime());
         }

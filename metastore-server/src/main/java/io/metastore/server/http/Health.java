@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * server/etcdserver/api/etcdhttp/health.go).
  */
 public final class Health {
-    /** What can be asked for one by one; the order is that of answers. */
+    /** The checks that a client can request individually, in response order. */
     enum Check {
         DATA_CORRUPTION("data_corruption"),
         SERIALIZABLE_READ("serializable_read"),
@@ -84,7 +84,7 @@ public final class Health {
         return checks;
     }
 
-    /** Alarms, then leader, then a read: completes with why the member is not healthy, or with an empty text. */
+    /** Checks alarms, the leader and then a read. Completes with the failure reason, or an empty string if healthy. */
     CompletableFuture<String> check(Set<String> excludedAlarms, boolean serializable) {
         for (AlarmMember alarm : state.alarms().active(AlarmType.NONE)) {
             if (!excludedAlarms.contains(alarm.getAlarm().name())) {
@@ -99,7 +99,7 @@ public final class Health {
                 .thenApply(failure -> failure.isEmpty() ? "" : "RANGE ERROR:" + failure);
     }
 
-    /** Completes with what is wrong, or with an empty text. */
+    /** Completes with the failure reason, or an empty string if the check passes. */
     CompletableFuture<String> check(Check check) {
         CompletableFuture<String> answer = new CompletableFuture<>();
         switch (check) {
@@ -118,7 +118,7 @@ public final class Health {
         return answer;
     }
 
-    /** Not on the event loop that asks: while the leader's state takes the place of this one, reads wait. */
+    /** Reads off the event loop, because reads block while this member installs the leader's snapshot. */
     private void read(CompletableFuture<String> answer) {
         try {
             readers.execute(() -> readNothing(answer));

@@ -30,7 +30,7 @@ final class HttpDeadlines extends ChannelDuplexHandler {
     private @Nullable Future<?> deadline;
     private boolean inRequest;
     private boolean answered;
-    /** Answers that their client has yet to take. */
+    /** The number of responses that the client has not consumed yet. */
     private int onTheirWay;
 
     @Override
@@ -66,7 +66,7 @@ final class HttpDeadlines extends ChannelDuplexHandler {
         }
         context.fireChannelRead(message);
         if (malformed) {
-            // The codec reads nothing more. Whoever is behind has answered by now.
+            // The codec reads no further input. A later handler has already responded.
             context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }
     }
@@ -78,7 +78,7 @@ final class HttpDeadlines extends ChannelDuplexHandler {
         boolean switched = message instanceof HttpResponse response
                 && response.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS);
         if (switched || (message instanceof HttpResponse && !interim)) {
-            stop(); // a request may go on while it is answered, for as long as both want
+            stop(); // request and response may stream concurrently, without a time limit
         }
         if (!(message instanceof LastHttpContent) || interim) {
             context.write(message, promise);

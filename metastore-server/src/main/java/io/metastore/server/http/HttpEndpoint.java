@@ -32,7 +32,7 @@ public final class HttpEndpoint implements ProtocolDetector.Http {
     private static final int STREAM_WINDOW_BYTES = 1 << 20;
 
     private final RequestHandler handler;
-    /** Null where clients are not served. */
+    /** Null on a metrics-only port. */
     private final @Nullable HttpAccess access;
 
     private final @Nullable Supplier<ChannelHandler> gateway;

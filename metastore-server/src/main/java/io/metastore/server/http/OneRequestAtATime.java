@@ -16,7 +16,7 @@ import java.util.Queue;
  * only after the previous response, and only while the client reads, because responses would
  * otherwise accumulate. At most one socket read of requests is buffered.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // whoever wrote has the promise
+@SuppressWarnings("FutureReturnValueIgnored") // the writer holds the promise
 final class OneRequestAtATime extends ChannelDuplexHandler {
     private final Queue<Object> later = new ArrayDeque<>();
     private boolean unanswered;

@@ -38,9 +38,9 @@ record Probe(String type, List<Check> checks, boolean whole) {
     }
 
     /**
-     * What came out.
+     * The result of a probe.
      *
-     * @param lines one for each check that was run
+     * @param lines one for each check that ran
      */
     record Report(boolean passed, String lines) {}
 

@@ -50,8 +50,8 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
     private final @Nullable Reports reports;
 
     /**
-     * @param metrics their text; must not be made on the calling thread
-     * @param reports null where clients are not served: there are metrics and health alone
+     * @param metrics renders the metrics; must not do so on the calling thread
+     * @param reports null on a port that serves only metrics and health checks
      */
     RequestHandler(Health health, Supplier<CompletableFuture<String>> metrics, @Nullable Reports reports) {
         this.health = health;
@@ -109,7 +109,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
         });
     }
 
-    /** Whatever the method, as with etcd. */
+    /** Serves the metrics for any HTTP method, as etcd does. */
     private void metrics(ChannelHandlerContext context, boolean keepAlive, boolean gzip) {
         CompletableFuture<String> text;
         try {
@@ -156,7 +156,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
         context.close();
     }
 
-    /** As Prometheus does. */
+    /** Whether the client accepts gzip, as Prometheus does. */
     private static boolean takesGzip(HttpRequest request) {
         return request.headers().getAll(HttpHeaderNames.ACCEPT_ENCODING).stream()
                 .flatMap(codings -> Stream.of(codings.split(",")))
@@ -175,7 +175,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
         response.headers().set(HttpHeaderNames.CONTENT_ENCODING, "gzip");
     }
 
-    /** Parameters whose escapes are malformed are passed over (Go: net/url parseQuery). */
+    /** Drops query parameters with malformed escapes (Go: net/url parseQuery). */
     private static String withoutMalformed(String uri) {
         int query = uri.indexOf('?') + 1;
         if (query == 0 || AccessController.isWellFormed(uri)) {
@@ -197,7 +197,7 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
                 .formatted(healthy, reason.replace("\\", "\\\\").replace("\"", "\\\""));
     }
 
-    /** In Go's words (net/http: server.go). */
+    /** Returns Go's error response for a malformed request (net/http: server.go). */
     private static FullHttpResponse refusalOf(Throwable malformed) {
         boolean tooLarge =
                 malformed instanceof TooLongHttpHeaderException || malformed instanceof TooLongHttpLineException;

@@ -96,7 +96,7 @@ public final class LeaderLeases implements LeaseAuthority {
                 return;
             }
             if (raft.leadership().self()) {
-                // This member was elected meanwhile: it can answer when the client asks again.
+                // This member was elected meanwhile, and can serve the client's retry itself.
                 next.answer().completeExceptionally(EtcdError.LEADER_CHANGED.exception());
             } else {
                 ask(next);
@@ -115,7 +115,7 @@ public final class LeaderLeases implements LeaseAuthority {
         Duration left = Duration.ofNanos(question.deadlineNanos() - System.nanoTime());
         Leadership leadership = raft.leadership();
         if (left.isNegative() || left.isZero()) {
-            // In etcd's words: there is nobody to ask, or he does not answer.
+            // etcd's errors for a leader that does not respond, and for no leader.
             answer.completeExceptionally(
                     (leadership.hasLeader() ? EtcdError.TIMEOUT : EtcdError.NO_LEADER).exception());
             return;

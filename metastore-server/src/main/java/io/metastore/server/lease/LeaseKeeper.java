@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseKeeper.class);
 
-    /** Leases in one log entry: bounds what a mass expiry makes the others wait for. */
+    /** The most leases per log entry, which bounds how long a mass expiry delays other requests. */
     private static final int MAX_BATCH = 1000;
 
     /** An entry takes no further lease once its leases have this many keys. */
@@ -51,7 +51,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A batch without an answer for this long is not waited for. */
+    /** The timeout for the outcome of a batch of revocations. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long CLOSE_MILLIS = 5_000;
@@ -204,7 +204,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 .thenCompose(Function.identity());
     }
 
-    /** The term this member counts in, from now on if it did not before; empty if it does not lead. */
+    /** Starts tracking expiry if needed, and returns the term; empty if this member is not a ready leader. */
     private OptionalLong countIfLeading() {
         synchronized (promotion) {
             OptionalLong term = leader.readyTerm();
@@ -240,7 +240,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         return CompletableFuture.completedFuture(0L);
     }
 
-    /** The client must not be promised more time than a leader after us would give. */
+    /** Clears the checkpoint, so that a renewal promises no more time than the next leader would grant. */
     private CompletableFuture<Outcome.Applied> clearCheckpoint(long id) {
         return submit.apply(checkpoint(List.of(new Checkpoint(id, 0)))).thenApply(Outcome::orThrow);
     }
@@ -264,7 +264,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         }
     }
 
-    /** Does what is due, and returns for how long nothing will be. */
+    /** Runs the work that is due, and returns the nanoseconds until the next round. */
     long round() {
         OptionalLong term = countIfLeading();
         if (term.isEmpty()) {
@@ -275,7 +275,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         }
 
         if (isRevoking()) {
-            return MAX_PAUSE_NANOS; // its end wakes us
+            return MAX_PAUSE_NANOS; // its completion wakes this thread
         }
         List<Long> expired = takeExpired();
         if (expired.isEmpty()) {
@@ -285,7 +285,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         return isRevoking() ? MAX_PAUSE_NANOS : 0;
     }
 
-    /** As many as go into one log entry. */
+    /** Takes as many expired leases as fit in one log entry. */
     private List<Long> takeExpired() {
         List<Long> expired = new ArrayList<>();
         long keys = 0;
@@ -309,7 +309,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         return revoking != null && !revoking.isDone() && nanoTime.getAsLong() - revokingSinceNanos < PATIENCE_NANOS;
     }
 
-    /** If it comes to nothing, the queue gives the leases out again. */
+    /** Proposes revoking the leases. If the proposal fails, the queue returns them again. */
     private void proposeEnd(List<Long> expired, long term) {
         revokingSinceNanos = nanoTime.getAsLong();
         revoking = leader.confirm()

@@ -41,7 +41,7 @@ abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits Jso
 
     abstract void write(StringBuilder line, ILoggingEvent event, LogLine parts, String timestamp);
 
-    /** The fields as {@code ,"name":value} each, an exception's last. */
+    /** Appends each field as {@code ,"name":value}, with the exception's fields last. */
     static void appendFields(StringBuilder line, ILoggingEvent event, LogLine parts) {
         boolean errorTold = false;
         for (LogLine.Field field : parts.fields()) {

@@ -28,7 +28,7 @@ final class LogFile extends OutputStream {
             failing = false;
         } catch (IOException failure) {
             if (!failing) {
-                // The log itself cannot be used to tell.
+                // The log cannot report its own errors.
                 System.err.println("a log file cannot be written, its lines are lost: " + failure);
             }
             failing = true;

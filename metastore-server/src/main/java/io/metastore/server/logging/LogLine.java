@@ -56,7 +56,7 @@ record LogLine(String level, String caller, String message, List<Field> fields) 
         return Fatal.is(event) ? "fatal" : event.getLevel().toString().toLowerCase(Locale.ROOT);
     }
 
-    /** Package and class; a line would cost a walk of the stack for each event. */
+    /** Returns package and class. A line number would need a stack walk for each event. */
     private static String callerOf(String logger) {
         int classStart = logger.lastIndexOf('.');
         int packageStart = logger.lastIndexOf('.', classStart - 1);

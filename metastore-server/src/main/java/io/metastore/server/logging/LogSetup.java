@@ -27,16 +27,17 @@ import org.slf4j.LoggerFactory;
  * not depend on it, and embedded members never use this class.
  */
 public final class LogSetup {
-    /** Libraries that say much below a warning, some of it (headers, frames) with credentials. */
+    /** Libraries that are verbose below WARN, and may log credentials in headers and frames. */
     private static final Map<String, Level> LIBRARIES = Map.of(
             "com.alipay.sofa.jraft", Level.WARN,
-            // At each start until there is a snapshot, that there is none.
+            // Warns of a missing snapshot at every start until one exists.
             "com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", Level.ERROR,
             "io.netty", Level.WARN,
-            // gRPC asks each connection for an option of ports, at Unix sockets too.
+            // Warns because gRPC sets a TCP option on every connection, including Unix sockets.
             "io.netty.bootstrap.ServerBootstrap", Level.ERROR,
             "io.grpc", Level.WARN,
-            // A stack trace for each message that is too large or damaged, which anybody may send; who does is told.
+            // Logs a stack trace for each oversized or corrupt message, which any client can send. The client already
+            // gets the error.
             "io.grpc.netty.NettyServerStream", Level.ERROR,
             "com.google.protobuf", Level.ERROR);
 

@@ -49,7 +49,7 @@ public final class ClusterLimits {
     private volatile boolean upgrading;
 
     /**
-     * Creates the limits of a member that has not heard from its peers yet.
+     * Creates the limits of a member that has no reports from its peers yet.
      *
      * @param heapOfPeer requests a peer's heap size: 0 from an old release, empty if it is unreachable
      */

@@ -216,7 +216,7 @@ public final class MemoryAccount {
             grant();
         }
 
-        /** Counts a client that was turned away. Clients match etcd's error texts, so the details go to the log. */
+        /** Counts a rejected client. Clients match etcd's error texts, so the details go to the log. */
         public void refused() {
             refusals.incrementAndGet();
             long minute = TimeUnit.NANOSECONDS.toMinutes(System.nanoTime());

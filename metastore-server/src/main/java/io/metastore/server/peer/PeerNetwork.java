@@ -166,7 +166,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
         return removed;
     }
 
-    /** The age of the current connection to a peer; empty if there is none. */
+    /** The age of the current connection to a peer; null if there is none. */
     public @Nullable Duration connectedFor(long member) {
         PeerLink link = links.get(member);
         Long since = link == null ? null : link.upSinceNanos();

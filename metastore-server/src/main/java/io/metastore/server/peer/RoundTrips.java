@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * Measures the round-trip time to other members with empty calls, as often as etcd does (rafthttp/probing_status.go).
- * They use the general stream and are answered on the loop that reads them.
+ * The calls use the general stream, and the peer responds directly on its event loop.
  */
 public final class RoundTrips {
     /** How often to {@link #measure}; the caller schedules it. */

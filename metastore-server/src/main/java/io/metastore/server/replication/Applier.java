@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class Applier implements ReplicatedStateMachine {
     private static final Outcome NO_SPACE = new Outcome.Rejected(EtcdError.NO_SPACE);
 
-    /** The engine's checkpoint in a snapshot is a directory of its own: the engine insists on creating it. */
+    /** The subdirectory of a snapshot that holds the engine's checkpoint. The engine must create it itself. */
     private static final String STATE = "state";
 
     private final StateMachine state;
@@ -61,9 +61,9 @@ public final class Applier implements ReplicatedStateMachine {
 
     /**
      * @param quota the local quota, checked for commands from this member's clients
-     * @param slow records how long it took
-     * @param metrics records how long each command took, and each write of a batch to the engine
-     * @param maxAnswerBytes heap for the responses of a batch, which wait for its end
+     * @param slow logs slow applies
+     * @param metrics records the latency of each command and of each batch write to the engine
+     * @param maxAnswerBytes the heap limit for a batch's responses, which are held until the batch is written
      */
     public Applier(
             StateMachine state,
@@ -163,10 +163,7 @@ public final class Applier implements ReplicatedStateMachine {
         }
     }
 
-    /**
-     * Whether the apply thread has been busy with the same entries for that long: a large request, as a rule.
-     * Thread-safe.
-     */
+    /** Whether the current apply call has run for this long, which usually means a large request. Thread-safe. */
     public boolean hasWorkedFor(Duration time) {
         long since = workingSince;
         return since != 0 && System.nanoTime() - since >= time.toNanos();
@@ -190,7 +187,7 @@ public final class Applier implements ReplicatedStateMachine {
     }
 
     /**
-     * A command that exceeds the quota is applied all the same, because the other members apply it; only its client is told
+     * A command that exceeds the quota is still applied, because the other members apply it, but its client receives
      * NO_SPACE (etcd: apply/quota.go).
      */
     private List<Outcome> applyOwn(List<Command> commands, CommittedEntry entry) {
@@ -226,7 +223,7 @@ public final class Applier implements ReplicatedStateMachine {
         }
     }
 
-    /** The clock is read once for a command: where one ends, the next begins. */
+    /** Reads the clock once per command: the end time of one is the start time of the next. */
     private void applied(Command command, Outcome outcome) {
         long now = System.nanoTime();
         // etcd does not count a repeated compaction as a failure (etcd: apply/uber_applier.go).
@@ -286,7 +283,7 @@ public final class Applier implements ReplicatedStateMachine {
         }
     }
 
-    /** Whether the state is being replaced by the leader's. */
+    /** Whether a Raft snapshot is being loaded in place of the state. */
     public boolean isLoading() {
         return loading;
     }

@@ -79,7 +79,7 @@ final class CommandProposal implements Proposal {
         return settled.get();
     }
 
-    /** On the origin's thread. */
+    /** Called on the submitter's thread. */
     void deliver(List<Outcome> outcomes) {
         if (settled.compareAndSet(false, true)) {
             metrics.answered(commands, System.nanoTime() - startNanos);
@@ -101,7 +101,7 @@ final class CommandProposal implements Proposal {
         }
     }
 
-    /** On the origin's thread. */
+    /** Called on the submitter's thread. */
     void fail(Throwable why) {
         if (settled.compareAndSet(false, true)) {
             failures.add(listeners.size());

@@ -195,7 +195,7 @@ public final class Proposer implements AutoCloseable {
         }
     }
 
-    /** Requests that wait for their entry; costs a walk over the entries in flight. */
+    /** Counts the requests whose entries are not applied yet, by scanning all entries in flight. */
     public long pendingCommands() {
         return pending.stream()
                 .filter(proposal -> !proposal.isSettled())
@@ -323,7 +323,8 @@ public final class Proposer implements AutoCloseable {
         } else if (!own.contains(proposal)) {
             proposal.failOnOrigin(why);
         }
-        // Otherwise the next leader may still commit it. It is answered when this member applies it, or times out.
+        // Otherwise the next leader may still commit it. The proposal completes when this member applies it, or times
+        // out.
     }
 
     /** The leader's limit covers all members' proposals, so one that this member admitted may have to wait there. */

@@ -21,10 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells systemd how the service is, where systemd asks for it: a unit of {@code Type=notify} sets {@code NOTIFY_SOCKET}
+ * Reports the service state to systemd, if systemd expects it: a unit of {@code Type=notify} sets {@code NOTIFY_SOCKET}
  * (sd_notify(3)). A notification that cannot be sent is logged, and the server keeps running.
  *
- * <p>Through netty, since the JDK has no datagrams over Unix sockets. Thread-safe.
+ * <p>Uses Netty, because the JDK has no Unix datagram sockets. Thread-safe.
  */
 public final class ServiceManager {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceManager.class);
@@ -41,12 +41,12 @@ public final class ServiceManager {
         return new ServiceManager(Optional.ofNullable(environment.get(VARIABLE)).filter(name -> !name.isEmpty()));
     }
 
-    /** Clients are served. */
+    /** Notifies systemd that the member serves clients. */
     public void ready() {
         send("READY=1");
     }
 
-    /** The service was asked to end and does so. */
+    /** Notifies systemd that the member is shutting down. */
     public void stopping() {
         send("STOPPING=1");
     }
@@ -59,7 +59,7 @@ public final class ServiceManager {
             LOG.warn("failed to notify systemd: no Unix datagrams here state={}", state);
             return;
         }
-        // An @ stands for the zero byte with which the name of a socket outside of the file system begins.
+        // A leading @ stands for the zero byte that starts a socket name in the abstract namespace.
         String name = socket.get().startsWith("@") ? "\0" + socket.get().substring(1) : socket.get();
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("service-manager", true), EpollIoHandler.newFactory());

@@ -83,7 +83,7 @@ public record AllowedNames(List<String> hosts, List<String> commonNames) {
         }
     }
 
-    /** A star stands for the whole first label. */
+    /** A wildcard matches the whole first label. */
     private static boolean matches(String pattern, String name) {
         String wanted = name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         String certified = pattern.toLowerCase(Locale.ROOT);
@@ -94,11 +94,11 @@ public record AllowedNames(List<String> hosts, List<String> commonNames) {
         return dot > 0 && wanted.substring(dot).equals(certified.substring(1));
     }
 
-    /** The last one, as in Go; null if there is none. */
+    /** Returns the subject's last common name, as Go does; null if there is none. */
     static @Nullable String commonName(X509Certificate certificate) throws CertificateException {
         try {
             String name = null;
-            // From the first to the last in the certificate; the last one counts, as in Go.
+            // Iterates in certificate order. The last common name wins, as in Go.
             for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
                 if (part.getType().equalsIgnoreCase("CN")) {
                     name = part.getValue().toString();

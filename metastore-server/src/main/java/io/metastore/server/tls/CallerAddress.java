@@ -61,7 +61,7 @@ final class CallerAddress {
                         .formatted(caller.getHostAddress(), names, found)));
     }
 
-    /** Whether a host has one of these names, in which a star stands for any number of labels, as in etcd. */
+    /** Whether the host matches one of the names. As in etcd, a wildcard matches any number of labels. */
     static boolean isNamed(List<String> names, String host) {
         String found = host.toLowerCase(Locale.ROOT);
         return names.stream()

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ClientCertificates {
     private final @Nullable Path revokedFile;
     private final AllowedNames allowed;
-    // What the file held when it was last read.
+    // The revocation list as of the last read of its file.
     private volatile Revoked revoked = new Revoked(ByteBuffer.allocate(0), Set.of());
 
     private record Revoked(ByteBuffer file, Set<BigInteger> serials) {}
@@ -73,7 +73,7 @@ final class ClientCertificates {
         }
     }
 
-    /** The serial numbers that are revoked now. Fails if the list cannot be read, rather than taking it for empty. */
+    /** Returns the revoked serial numbers. An unreadable list is an error, and is not treated as empty. */
     Set<BigInteger> readRevoked() throws IOException {
         if (revokedFile == null) {
             return Set.of();

@@ -30,7 +30,7 @@ public final class PeerClientTls {
 
     private final TlsConfig config;
     private final ProviderFallback fallback = new ProviderFallback();
-    /** Null until a member is called with TLS, where no file is configured that could be wrong. */
+    /** If no TLS files are configured, this is null until the first TLS connection to a peer. */
     private volatile @Nullable ReloadedContext context;
 
     private PeerClientTls(TlsConfig config) {
@@ -86,7 +86,7 @@ public final class PeerClientTls {
         return made;
     }
 
-    /** Whether there is a context already. */
+    /** Whether the TLS context has been created. */
     boolean isMade() {
         return context != null;
     }

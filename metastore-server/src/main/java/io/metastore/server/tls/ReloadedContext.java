@@ -29,16 +29,16 @@ final class ReloadedContext {
     private final @Nullable Path trustedCa;
     private final Maker maker;
     private volatile Loaded loaded;
-    // The files that were warned of; guarded by this.
+    // The unusable files for which a warning was already logged. Guarded by this.
     private @Nullable TlsFiles refused;
     private boolean unreadable;
 
     private record Loaded(TlsFiles files, Contexts context) {}
 
     /**
-     * Reads the files; one that is null counts as empty.
+     * Reads the files. A null file counts as empty.
      *
-     * @throws IOException if they make no context, with a message for the operator
+     * @throws IOException if the files are unusable, with a message for the operator
      */
     ReloadedContext(@Nullable CertificateFiles shown, @Nullable Path trustedCa, Maker maker) throws IOException {
         this.certificate = shown == null ? null : shown.certificate();

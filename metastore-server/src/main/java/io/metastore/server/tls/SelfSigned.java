@@ -35,12 +35,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate of {@code --auto-tls} and {@code --peer-auto-tls}: signed by itself, kept in the data directory, made where
- * there is none (etcd: client/pkg/transport/listener.go, SelfCert).
+ * The self-signed certificate of {@code --auto-tls} and {@code --peer-auto-tls}. It is stored in the data directory,
+ * and generated if missing (etcd: client/pkg/transport/listener.go, SelfCert).
  *
- * @param directory where it is kept
- * @param hosts for whom it is
- * @param years how long it lasts
+ * @param directory holds the certificate and its key
+ * @param hosts the hosts that the certificate covers
+ * @param years the validity period
  */
 public record SelfSigned(Path directory, List<String> hosts, int years) {
     private static final Logger LOG = LoggerFactory.getLogger(SelfSigned.class);
@@ -50,7 +50,7 @@ public record SelfSigned(Path directory, List<String> hosts, int years) {
         hosts = List.copyOf(hosts);
     }
 
-    /** Its files, which are made if one is missing. */
+    /** Returns the certificate and key files, and generates both if either is missing. */
     public CertificateFiles files() throws IOException {
         Path certificate = directory.resolve("cert.pem");
         Path key = directory.resolve("key.pem");

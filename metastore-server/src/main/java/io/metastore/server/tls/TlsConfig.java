@@ -57,7 +57,7 @@ public record TlsConfig(
         return server != null || selfSigned != null;
     }
 
-    /** Whether certificates are signed by themselves, so that those of others cannot be verified. */
+    /** Whether auto TLS is in use, so that remote certificates cannot be verified. */
     boolean isSelfSigned() {
         return server == null && selfSigned != null;
     }

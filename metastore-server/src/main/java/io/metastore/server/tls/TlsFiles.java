@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Reading them takes tens of microseconds; a handshake takes several hundred.
  */
 final class TlsFiles {
-    /** Nobody's chain of certificates is larger; somebody's log might be. */
+    /** Larger than any real certificate chain. Guards against a wrong path, such as that of a log file. */
     private static final long MAX_BYTES = 4 << 20;
 
     private final byte[] certificate;

@@ -95,7 +95,7 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
         return installed;
     }
 
-    /** When this thread next asks for a buffer of exactly {@code askedBytes}, it gets one of {@code bytes}. */
+    /** Makes this thread's next allocation of exactly {@code askedBytes} return a buffer of {@code bytes}. */
     public Room widenNext(int askedBytes, int bytes) {
         Room room = new Room(askedBytes, bytes);
         next = room;

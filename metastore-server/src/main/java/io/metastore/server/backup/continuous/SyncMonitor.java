@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Tells an idle member from one that is partitioned or lagging, with periodic ReadIndex rounds. */
+/** Distinguishes an idle member from a partitioned or lagging one, with periodic ReadIndex rounds. */
 final class SyncMonitor {
     /** A longer round ends the period. An election is shorter. */
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);

@@ -209,7 +209,7 @@ class LauncherTest {
 
     /** The Kubernetes documentation puts an option before the subcommand. */
     @Test
-    void scriptsFindEtcdsToolForSnapshots() throws Exception {
+    void etcdutlWrapperForwardsToMetastore() throws Exception {
         Path tool = Files.createDirectories(directory.resolve("bin")).resolve("etcdutl");
         Files.copy(Path.of("src/main/dist/bin/etcdutl"), tool);
         java(tool.resolveSibling("metastore"));

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Written as a user writes his tests. */
+/** Uses the extension as an application's tests would. */
 @Timeout(60)
 @Tag("member")
 class MetaStoreExtensionTest {
@@ -58,7 +58,7 @@ class MetaStoreExtensionTest {
 
         @Test
         @Order(1)
-        void aTestTakesWhatItNeeds(MetaStoreServer server, ManagedChannel channel, URI endpoint) throws Exception {
+        void injectsTestParameters(MetaStoreServer server, ManagedChannel channel, URI endpoint) throws Exception {
             first = server;
             put(channel, "a");
             var lease = LeaseGrpc.newBlockingStub(channel)
@@ -81,7 +81,7 @@ class MetaStoreExtensionTest {
 
         @Test
         @Order(2)
-        void theNextFindsTheSameMemberEmpty(MetaStoreServer server, Channel channel) {
+        void nextTestGetsTheSameMemberEmptied(MetaStoreServer server, Channel channel) {
             assertThat(server).isSameAs(first);
             assertThat(count(channel, "a")).isZero();
             assertThat(LeaseGrpc.newBlockingStub(channel)
@@ -96,7 +96,7 @@ class MetaStoreExtensionTest {
 
         @Test
         @Order(3)
-        void aRestartKeepsAStateInMemory(MetaStoreExtension metastore) throws Exception {
+        void restartKeepsTheDataOfTheMemoryEngine(MetaStoreExtension metastore) throws Exception {
             dataDir = metastore.dataDir();
             put(metastore.channel(), "a");
 

@@ -102,7 +102,7 @@ class PasswordsTest {
     }
 
     @Test
-    void whatDoesNotFitIsRefused() {
+    void fullQueueRejectsWithTooManyRequests() {
         Passwords full = new Passwords(CHEAP, work -> {
             throw new RejectedExecutionException("full");
         });

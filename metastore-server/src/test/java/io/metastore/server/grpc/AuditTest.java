@@ -367,7 +367,7 @@ class AuditTest {
     }
 
     @Test
-    void whatIsWrittenCounts() throws Exception {
+    void metricsCountWrittenLines() throws Exception {
         var put = KVGrpc.newBlockingStub(network).put(put("m"));
         assertThat(put.hasHeader()).isTrue();
         assertThat(line("\"key\":\"m\"")).isNotEmpty();

@@ -133,7 +133,7 @@ class UnixSocketTest {
     }
 
     @Test
-    void onlyStaleSocketsAreReplaced() throws Exception {
+    void regularFileAtTheSocketPathIsKept() throws Exception {
         Files.writeString(socket, "precious");
 
         assertThatThrownBy(() -> start(Map.of()))

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 class HealthTest {
     private final List<Runnable> reads = new ArrayList<>();
 
-    /** Reads wait while a member gets the leader's state, and the event loop that is asked serves others too. */
+    /** Reads block while a member installs a snapshot, and the event loop serves other clients too. */
     @Test
-    void theStateIsNotReadByTheThreadThatIsAsked() {
+    void stateIsNotReadOnTheCallingThread() {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             Health health = new Health(state, null, null, 1, reads::add);

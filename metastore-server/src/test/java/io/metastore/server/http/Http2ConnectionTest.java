@@ -5,9 +5,9 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class Http2ConnectionTest {
-    /** What no handler takes is logged with its whole stack, and anybody could fill the log. */
+    /** Unhandled exceptions are logged with a stack trace, so any client could flood the log. */
     @Test
-    void oneThatBreaksIsNoNews() {
+    void brokenConnectionIsNotReported() {
         EmbeddedChannel connection = new EmbeddedChannel();
         HttpEndpoint.ofMetrics(null, null).http2(connection);
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Mostly of requests that are answered before they have come to their end, as those are that are refused at once. */
+/** Tests HTTP timeouts, mostly for requests that get a response before they are complete, such as early rejections. */
 class HttpDeadlinesTest {
     private final EmbeddedChannel connection = new EmbeddedChannel(new HttpDeadlines());
 
@@ -33,7 +33,7 @@ class HttpDeadlinesTest {
     }
 
     @Test
-    void theirConnectionIsNotKeptForeverWithoutAnother() {
+    void idleConnectionTimesOutAfterAnEarlyResponse() {
         answerAtOnce();
         connection.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
 
@@ -42,15 +42,15 @@ class HttpDeadlinesTest {
     }
 
     @Test
-    void theyHaveToEnd() {
+    void unfinishedRequestTimesOutAfterAnEarlyResponse() {
         answerAtOnce();
 
         assertThat(isOpenAfter(60)).isFalse();
     }
 
-    /** Of many megabytes over a slow line, say. */
+    /** For example, a response of many megabytes over a slow link. */
     @Test
-    void anAnswerMayTakeAsLongAsItNeeds() {
+    void responseHasNoDeadline() {
         List<ChannelPromise> onTheirWay = new ArrayList<>();
         connection.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
             @Override

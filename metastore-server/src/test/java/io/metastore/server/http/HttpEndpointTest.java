@@ -90,7 +90,7 @@ class HttpEndpointTest {
     }
 
     @Test
-    void parametersThatAreMalformedArePassedOver() throws Exception {
+    void malformedParametersAreIgnored() throws Exception {
         try (RawHttp http = new RawHttp(server.clientEndpoints().get(0))) {
             RawHttp.Answer ready = http.exchange("GET", "/readyz?x=%zz&verbose&exclude=%", Map.of(), new byte[0]);
             assertThat(ready.status()).isEqualTo(200);
@@ -118,7 +118,7 @@ class HttpEndpointTest {
     }
 
     @Test
-    void metricsAreCompressedWhereThatIsAskedFor() throws Exception {
+    void metricsAreCompressedOnRequest() throws Exception {
         URI uri = URI.create("http://" + server.clientEndpoints().get(0) + "/metrics");
         HttpResponse<byte[]> answer = client.send(
                 HttpRequest.newBuilder(uri)
@@ -136,7 +136,7 @@ class HttpEndpointTest {
     }
 
     @Test
-    void headersHaveABound() throws Exception {
+    void headerSizeIsLimited() throws Exception {
         try (RawHttp http = new RawHttp(server.clientEndpoints().get(0))) {
             RawHttp.Answer answer =
                     http.exchange("GET", "/version", Map.of("X-Long", "x".repeat(16 << 10)), new byte[0]);

@@ -24,7 +24,7 @@ class OneRequestAtATimeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whoDoesNotReadIsNotHeardUntilHeDoes(boolean asksAhead) {
+    void requestsArePausedUntilTheClientReads(boolean asksAhead) {
         ask();
         if (asksAhead) {
             ask();

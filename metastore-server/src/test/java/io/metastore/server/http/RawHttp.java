@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** One HTTP/1.1 connection, on which also what is no HTTP can be said, and answers be read as they come. */
+/** An HTTP/1.1 connection that can also send invalid HTTP and read responses incrementally. */
 public final class RawHttp implements AutoCloseable {
     private static final int READ_TIMEOUT_MILLIS = 20_000;
 
@@ -24,7 +24,7 @@ public final class RawHttp implements AutoCloseable {
     private int chunkLeft;
     private boolean ended;
 
-    /** An answer; names of headers are in lower case. */
+    /** A response, with lower-case header names. */
     public record Answer(int status, Map<String, String> headers, String body) {}
 
     /**
@@ -56,7 +56,7 @@ public final class RawHttp implements AutoCloseable {
         socket.getOutputStream().flush();
     }
 
-    /** Sends a request and reads its whole answer. */
+    /** Sends a request and reads the whole response. */
     public Answer exchange(String method, String path, Map<String, String> headers, byte[] body) throws IOException {
         send(method, path, headers, body);
         return readAnswer(method);
@@ -75,7 +75,7 @@ public final class RawHttp implements AutoCloseable {
         return new Answer(head.status(), head.headers(), body.toString(UTF_8));
     }
 
-    /** Status and headers; then comes the body, by lines or as a whole. */
+    /** Reads the status and headers. The caller then reads the body, by lines or as a whole. */
     public Answer readHead(String method) throws IOException {
         String status = headLine();
         while (status.isEmpty()) {
@@ -111,7 +111,7 @@ public final class RawHttp implements AutoCloseable {
         return line.toString(UTF_8);
     }
 
-    /** Of the connection, whatever it carries; -1 at its end. */
+    /** Reads one raw byte from the connection, or returns -1 at the end of the stream. */
     public int readRaw() throws IOException {
         return in.read();
     }

@@ -7,7 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.server.http.RawHttp.Answer;
 import java.io.IOException;
 
-/** As much of a WebSocket's client as tests need, on a {@link RawHttp}: texts of one frame, of which those that it sends have 125 bytes at most. */
+/**
+ * A minimal WebSocket client on a {@link RawHttp}. It handles single-frame text messages and sends at most 125 bytes in
+ * each.
+ */
 public final class RawWebSocket {
     private RawWebSocket() {}
 

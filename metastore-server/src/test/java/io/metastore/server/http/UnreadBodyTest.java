@@ -9,9 +9,9 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
 
 class UnreadBodyTest {
-    /** Else each connection could have two megabytes wait here for their end. */
+    /** Otherwise each connection could buffer two megabytes of an incomplete body. */
     @Test
-    void isNotKept() {
+    void unreadBodyIsNotBuffered() {
         EmbeddedChannel connection = new EmbeddedChannel();
         HttpEndpoint.ofMetrics(null, null).http1(connection);
         connection.writeInbound(

@@ -141,7 +141,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void aLeaseEndsThroughTheLogOnceItsTimeIsOver() {
+    void expiredLeaseIsRevokedThroughTheLog() {
         keeper.round();
         grant(1, 10);
 
@@ -157,7 +157,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void whoDoesNotLeadEndsNothing() {
+    void followerExpiresNoLeases() {
         leader.term = OptionalLong.empty();
         keeper.round();
         grant(1, 10);
@@ -170,7 +170,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void aNewTermGivesTheFullTimeAndTheElectionOnTop() {
+    void newTermResetsTheTtlAndAddsAnElectionTimeout() {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(9));
@@ -186,7 +186,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void anEndIsNotProposedBeforeTheOthersConfirmTheLeader() {
+    void expiryIsNotProposedUntilLeadershipIsConfirmed() {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(10));
@@ -199,7 +199,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void aLeaderThatIsNoneAnyMoreProposesNothingAndTriesAgainIfItWasOne() {
+    void unconfirmedLeaderProposesNothingAndRetriesIfStillLeader() {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(10));
@@ -215,7 +215,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void anEndOvertakenByAnElectionIsVoid() {
+    void expiryFromAnEarlierTermHasNoEffect() {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(10));
@@ -229,7 +229,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void oneBatchIsUnderWayAtATime() {
+    void oneBatchIsInFlightAtATime() {
         keeper.round();
         for (long id = 1; id <= 2_500; id++) {
             grant(id, 10);
@@ -250,7 +250,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void leasesWithManyKeysDoNotEndInOneEntry() {
+    void leasesWithManyKeysExpireInSeparateEntries() {
         keeper.round();
         for (long id = 1; id <= 3; id++) {
             grant(id, 10 + id);
@@ -294,7 +294,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void aBatchThatIsNeverAnsweredDoesNotStopTheOthers() {
+    void batchThatNeverCompletesDoesNotBlockLaterOnes() {
         keeper.round();
         grant(1, 10);
         grant(2, 15);
@@ -310,7 +310,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void renewalGivesTheFullTimeAgain() {
+    void renewalRestoresTheFullTtl() {
         grant(1, 10);
         assertThat(keeper.renew(1).join()).isEqualTo(10); // before any round
         advance(Duration.ofSeconds(9));
@@ -322,7 +322,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void aKnownLeaseLivesOnHoweverLongIsAppliedWhatCameBefore() {
+    void renewalOfAKnownLeaseDoesNotWaitForApply() {
         keeper.round();
         grant(1, 10);
         leader.allApplied = new CompletableFuture<>();
@@ -335,7 +335,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void whoComesTooLateWaitsForTheEndAndHearsZero() {
+    void lateRenewalWaitsForRevocationAndReturnsZero() {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(10));
@@ -353,7 +353,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void whoWaitsForAnEndHearsOfANewLeader() {
+    void renewalWaitingForRevocationIsNotifiedOfALeaderChange() {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(10));
@@ -366,7 +366,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void noRenewalIsPromisedByALeaderThatCannotConfirm() {
+    void unconfirmedLeaderAcknowledgesNoRenewal() {
         keeper.round();
         grant(1, 10);
         leader.confirmation = CompletableFuture.failedFuture(new IllegalStateException("no quorum"));
@@ -389,7 +389,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void theLogLearnsWhatIsLeftOfLongLeasesAndOfTheirRenewal() {
+    void longLeasesAndTheirRenewalsAreCheckpointed() {
         LeaseKeeper checkpointing = keeper(true);
         checkpointing.round();
         grant(1, 1000);
@@ -401,9 +401,9 @@ class LeaseKeeperTest {
         assertThat(log.state.leases().find(1)).contains(new Lease(1, 1000, 0));
     }
 
-    /** Else the thread would not pause any more: a checkpoint that nobody takes is due for ever. */
+    /** Otherwise the thread would spin, because a checkpoint that is never taken stays due. */
     @Test
-    void aLongLeaseKeepsNobodyBusyWhereCheckpointsAreNotTaken() {
+    void longLeaseCausesNoBusyLoopWithoutCheckpoints() {
         keeper.round();
         grant(1, 1000);
         advance(Duration.ofMinutes(6));
@@ -412,7 +412,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void theThreadDoesItAllAndEnds() throws Exception {
+    void backgroundThreadExpiresLeasesAndStops() throws Exception {
         ExpiryQueue realQueue = new ExpiryQueue(System::nanoTime);
         log.state.leases().addListener(realQueue);
         CompletableFuture<Command> proposed = new CompletableFuture<>();

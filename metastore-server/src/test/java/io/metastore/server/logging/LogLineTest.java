@@ -31,7 +31,7 @@ class LogLineTest {
     }
 
     @Test
-    void onlyWhatEndsTheMessageIsAField() {
+    void fieldsAreParsedOnlyAtTheEndOfTheMessage() {
         assertThat(json("a={} is {} of x={}", 1, 2, 3)).contains("\"msg\":\"a=1 is 2 of\",\"x\":3}");
         assertThat(json("plain")).contains("\"msg\":\"plain\"}");
         assertThat(json("said {}", "a={}")).contains("\"msg\":\"said a={}\"}");
@@ -39,7 +39,7 @@ class LogLineTest {
     }
 
     @Test
-    void whatCouldBreakALineIsEscaped() {
+    void charactersThatCouldBreakALineAreEscaped() {
         assertThat(json("x={}", "a\"b\\c\nd\u0001"))
                 .contains("\\\"b\\\\c\\nd\\u0001")
                 .endsWith("}\n")
@@ -56,7 +56,7 @@ class LogLineTest {
     }
 
     @Test
-    void whatEndsTheProcessIsFatal() {
+    void errorsThatStopTheProcessHaveLevelFatal() {
         LoggingEvent event = new LoggingEvent("x", logger, Level.ERROR, "over", null, null);
         event.addMarker(Fatal.MARKER);
 
@@ -64,7 +64,7 @@ class LogLineTest {
     }
 
     @Test
-    void aConsoleLineIsOneOfZap() {
+    void consoleFormatMatchesZap() {
         LoggingEvent event =
                 new LoggingEvent("x", logger, Level.INFO, "lease revoked id={} keys={}", null, new Object[] {"7f", 3});
 

@@ -53,7 +53,7 @@ class LogSetupTest {
 
     @ParameterizedTest
     @CsvSource({"debug, DIWEF", "info, IWEF", "warn, WEF", "error, EF", "panic, F", "fatal, F"})
-    void aLevelIsTheLeastThatIsWritten(String level, String expected) throws Exception {
+    void messagesBelowTheLevelAreDropped(String level, String expected) throws Exception {
         Path file = directory.resolve("log");
 
         apply(level, file.toString());
@@ -63,7 +63,7 @@ class LogSetupTest {
     }
 
     @Test
-    void librariesAreNotMoreTalkativeThanTheServer() throws Exception {
+    void librariesAreNoMoreVerboseThanTheServer() throws Exception {
         Path file = directory.resolve("log");
 
         apply("debug", file.toString());
@@ -75,7 +75,7 @@ class LogSetupTest {
     }
 
     @Test
-    void whatAnybodyMaySendDoesNotFillTheLog() throws Exception {
+    void untrustedInputDoesNotFloodTheLog() throws Exception {
         Path file = directory.resolve("log");
 
         apply("info", file.toString());
@@ -85,7 +85,7 @@ class LogSetupTest {
     }
 
     @Test
-    void aLogGoesToAllItsOutputsAndIsGoneOnWith() throws Exception {
+    void logIsAppendedToAllOutputs() throws Exception {
         Path one = Files.writeString(directory.resolve("one"), "X\n");
         Path two = directory.resolve("two");
 
@@ -97,7 +97,7 @@ class LogSetupTest {
     }
 
     @Test
-    void aFullFileIsSetAsideWhereThatIsAskedFor() throws Exception {
+    void fullFileIsRotatedIfConfigured() throws Exception {
         Path file = directory.resolve("log");
         LogRotation eachLine = new LogRotation(1, 0, 0, false, false);
 

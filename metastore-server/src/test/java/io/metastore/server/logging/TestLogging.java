@@ -5,7 +5,7 @@ import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.core.joran.spi.JoranException;
 import org.slf4j.LoggerFactory;
 
-/** The logging of tests, for those that have set up another. */
+/** Restores the test logging configuration after a test has replaced it. */
 public final class TestLogging {
     private TestLogging() {}
 

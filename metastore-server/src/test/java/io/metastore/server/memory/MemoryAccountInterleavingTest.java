@@ -6,13 +6,13 @@ import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
 import org.junit.jupiter.api.Test;
 
-/** No more is taken than there is, in whatever order the steps of two threads come. Public for Lincheck. */
+/** Checks that no interleaving of two threads exceeds the capacity. Public for Lincheck. */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:3")
 public class MemoryAccountInterleavingTest {
     private final MemoryAccount.Share share = new MemoryAccount(16).share(MemoryUse.EVENTS);
 
     @Test
-    void callsOfTwoThreadsAnswerAsInSomeOrder() {
+    void callsOfTwoThreadsAreLinearizable() {
         new ModelCheckingOptions()
                 .iterations(10)
                 .invocationsPerIteration(40)

@@ -30,7 +30,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/** One of each call that leads to a series of its own, to a server that is alone. */
+/** Sends a single-member cluster one of each call that creates its own metric series. */
 public final class AllKindsOfCalls {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
@@ -54,7 +54,7 @@ public final class AllKindsOfCalls {
         var unusedCompaction = kv.compact(
                 CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build());
         var leases = LeaseGrpc.newBlockingStub(channel);
-        // Chosen here, as one that a server chose may take a byte more at one than at the other.
+        // Use a fixed ID, because generated IDs may differ in encoded length between the two servers.
         long lease = leases.leaseGrant(
                         LeaseGrantRequest.newBuilder().setTTL(100).setID(77).build())
                 .getID();

@@ -14,10 +14,10 @@ class CountsTest {
     private static final int THREADS = 4;
     private static final int EACH = 500_000;
 
-    /** With ids that are so far apart: threads have places of their own, or all the same. */
+    /** The spacing of the thread IDs determines whether the threads use separate slots or share one. */
     @ParameterizedTest
     @ValueSource(ints = {1, Counts.PLACES})
-    void nothingIsLostOfWhatThreadsAddAtTheSameTime(int apart) throws InterruptedException {
+    void concurrentAddsAreNotLost(int apart) throws InterruptedException {
         Counts counts = new Counts(3);
         Phaser together = new Phaser(THREADS);
         Runnable adding = () -> {

@@ -26,8 +26,9 @@ public final class EtcdMetrics {
     private EtcdMetrics() {}
 
     /**
-     * The families of etcd 3.7.3 with {@code --metrics=extensive}: scraped of one that was alone and of three after all kinds of
-     * calls. What these did not show is from its sources: alarms, failures, and snapshots between members.
+     * Returns the families of etcd 3.7.3 with {@code --metrics=extensive}, scraped from clusters of one and three
+     * members after all kinds of calls. Those for alarms, failures and peer snapshots did not appear, and come from
+     * etcd's source code.
      */
     public static Map<String, Family> families() throws Exception {
         Map<String, Family> families = new TreeMap<>();
@@ -45,7 +46,7 @@ public final class EtcdMetrics {
         return list.equals("-") ? new LinkedHashSet<>() : new LinkedHashSet<>(List.of(list.split(",")));
     }
 
-    /** Whether it is about other members, and so not there in one that is alone. */
+    /** Returns whether the family describes peers, and so is absent from a single-member cluster. */
     public static boolean isAboutPeers(String name) {
         return name.startsWith("etcd_network_")
                 && !name.startsWith("etcd_network_client_")

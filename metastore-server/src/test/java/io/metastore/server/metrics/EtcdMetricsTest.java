@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What one member shows, beside what a real etcd does; what is about other members is in {@code ClusterMetricsTest}. */
+/** Compares one member's metrics with a real etcd's. {@code ClusterMetricsTest} covers the peer metrics. */
 @Timeout(60)
 @Tag("member")
 class EtcdMetricsTest {
@@ -65,7 +65,7 @@ class EtcdMetricsTest {
     }
 
     @Test
-    void allIsAsInEtcdOrSaidToBeAbsent() throws Exception {
+    void everyFamilyMatchesEtcdOrIsDocumentedAsAbsent() throws Exception {
         AllKindsOfCalls.make(channel, endpoint());
 
         Map<String, Family> here = Scrape.of(endpoint()).families();
@@ -110,9 +110,9 @@ class EtcdMetricsTest {
                 () -> Scrape.of(endpoint()).value(expired) == 1);
     }
 
-    /** By which an alert tells that a store is nearly full. */
+    /** The alert for a nearly full store uses these sizes. */
     @Test
-    void sizesAreThoseOfTheStatus() throws Exception {
+    void sizesMatchTheStatusResponse() throws Exception {
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
         ByteString key = ByteString.copyFromUtf8("key");
         var unusedPut = kv.put(PutRequest.newBuilder()
@@ -136,7 +136,7 @@ class EtcdMetricsTest {
     }
 
     @Test
-    void whatWasDoneIsCounted() throws Exception {
+    void operationsAreCounted() throws Exception {
         Scrape before = Scrape.of(endpoint());
         AllKindsOfCalls.make(channel, endpoint());
         Scrape after = Scrape.of(endpoint());

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a scrape finds. */
+/** Tests the output of the metrics endpoint. */
 @Timeout(60)
 @Tag("member")
 class MetricsEndpointTest {
@@ -89,7 +89,7 @@ class MetricsEndpointTest {
     }
 
     @Test
-    void howLongCallsTakeIsToldWhereAskedForOnly() throws Exception {
+    void callLatencyIsExportedOnlyIfEnabled() throws Exception {
         assertThat(scrape()).contains("grpc_server_handled_total").doesNotContain("grpc_server_handling_seconds");
     }
 

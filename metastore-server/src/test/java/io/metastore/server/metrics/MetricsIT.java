@@ -30,11 +30,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a real etcd shows after some calls, and what the packaged server shows after the same. */
+/** Compares the metrics of a real etcd and the packaged server after the same calls. */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class MetricsIT {
-    /** What depends on time, on the process, on its own ids, or on the size of a snapshot. */
+    /** Metrics that depend on time, the process, its IDs or the size of a snapshot. */
     private static final Pattern OWN = Pattern.compile(
             ".*_sum|.*_bucket|etcd_server_slow_.*|.*_heartbeat_.*"
                     + "|process_.*|os_fd_used|etcd_server_id|etcd_network_known_peers|etcd_network_client_grpc_sent_bytes_total");
@@ -61,9 +61,9 @@ class MetricsIT {
         assertThat(here).containsExactlyInAnyOrderEntriesOf(expected);
     }
 
-    /** Of what docs/compatibility.md calls the same, values are so too. */
+    /** Metrics that docs/compatibility.md lists as the same must also have equal values. */
     @Test
-    void whatIsSaidToBeTheSameCountsTheSame() throws Exception {
+    void metricsDocumentedAsTheSameHaveEqualValues() throws Exception {
         Map<String, Double> expected = same(scrape(Binaries.etcd(), "etcd"));
 
         assertThat(expected).hasSizeGreaterThan(80);
@@ -76,7 +76,7 @@ class MetricsIT {
         scrape.samples().forEach((series, value) -> {
             String name = series.replaceAll("\\{.*", "");
             String family = name.replaceAll("_count$", "");
-            // Which methods are told before they are called differs.
+            // The servers differ in which methods they export before the first call.
             boolean isNotCalled = name.startsWith("grpc_") && value == 0;
             if (!OWN.matcher(name).matches() && !isNotCalled && names.contains(family)) {
                 same.put(series, value);
@@ -99,7 +99,7 @@ class MetricsIT {
         }
     }
 
-    /** The watch goes on until the channel ends. */
+    /** The watch stays open until the channel closes. */
     private static void watchAPut(Channel channel) throws InterruptedException {
         BlockingQueue<WatchResponse> seen = new LinkedBlockingQueue<>();
         StreamObserver<WatchRequest> watch = WatchGrpc.newStub(channel).watch(new StreamObserver<>() {

@@ -65,7 +65,7 @@ class MetricsTextTest {
     }
 
     @Test
-    void aBucketHoldsAllUpToItsBound() {
+    void bucketsAreCumulative() {
         Histograms times = metrics.histograms("t_seconds", "Times.", Buckets.seconds(0.001, 2));
         Histogram one = times.of("op", "x");
         one.accept(TimeUnit.MILLISECONDS.toNanos(1));
@@ -107,7 +107,7 @@ class MetricsTextTest {
     }
 
     @Test
-    void gaugesGoAndCountersStay() {
+    void removedGaugesDisappearButCountersRemain() {
         Map<Tags, Integer> now = new HashMap<>(Map.of(Tags.of("k", "1"), 1, Tags.of("k", "2"), 2));
         metrics.gauges("g", "Gauges.", () -> now);
         metrics.counters("c", "Counters.", () -> now);
@@ -129,9 +129,9 @@ class MetricsTextTest {
         assertThatThrownBy(metrics::text).hasMessageContaining("same type");
     }
 
-    /** A start does not wait for it. */
+    /** Startup must not wait for these metrics. */
     @Test
-    void whatTakesTimeToFindIsLookedForOnceSomebodyAsks() {
+    void expensiveMetricsAreSetUpAtTheFirstScrape() {
         List<String> looks = new ArrayList<>();
         metrics.whenAsked(() -> {
             looks.add("a look");

@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What etcd's alert rules and its Grafana dashboard ask for (etcd: contrib/mixin, alerts and dashboards).
+ * A series that etcd's alert rules or Grafana dashboard query (etcd: contrib/mixin, alerts and dashboards).
  *
  * @param asker the rule or the panel
- * @param name of the series; of a histogram, its buckets
- * @param labels that are selected or shown, and regular expressions of their values
+ * @param name the series name; for a histogram, that of its buckets
+ * @param labels the selected or displayed labels, with regular expressions for their values
  */
 public record MixinSeries(String asker, String name, Map<String, String> labels) {
     private static final String FAILURES =

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What {@code /metrics} says, taken apart. */
+/** A parsed {@code /metrics} response. */
 public final class Scrape {
     private static final Pattern TYPE = Pattern.compile("# TYPE (\\S+) (\\S+)");
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:]+)(\\{.*})? (\\S+)");
@@ -26,9 +26,9 @@ public final class Scrape {
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
     /**
-     * All series of one name, but for their values.
+     * All series of one name, without their values.
      *
-     * @param bounds of a histogram's buckets, as they are written
+     * @param bounds a histogram's bucket bounds, as written
      */
     public record Family(String type, Set<String> labels, Set<String> bounds) {}
 
@@ -38,7 +38,7 @@ public final class Scrape {
 
     private Scrape() {}
 
-    /** Asks a member that serves {@code host:port}. */
+    /** Scrapes the member at {@code host:port}. */
     public static Scrape of(String endpoint) throws Exception {
         HttpResponse<String> response = CLIENT.send(
                 HttpRequest.newBuilder(URI.create("http://" + endpoint + "/metrics"))
@@ -123,7 +123,7 @@ public final class Scrape {
         return value;
     }
 
-    /** Whether there is a series of this name that has labels with such values: regular expressions, as in a query. */
+    /** Returns whether a series of this name has labels that match the regular expressions, as in a query. */
     public boolean has(String name, Map<String, String> labels) {
         return samples.keySet().stream()
                 .filter(series -> series.equals(name) || series.startsWith(name + "{"))
@@ -138,7 +138,7 @@ public final class Scrape {
                 });
     }
 
-    /** How much more it is than it was before, when it may not have been there. */
+    /** Returns the increase since an earlier scrape, which may lack the series. */
     public double grown(String series, Scrape before) {
         return value(series) - before.samples.getOrDefault(series, 0.0);
     }

@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Test;
 
 class HostLookupTest {
 
-    /** Or a member whose name is not known yet when this one starts would never be reached. */
+    /** Otherwise a peer whose name does not resolve at startup would never be reached. */
     @Test
-    void looksAgainWhenAsked() {
+    void resolvesAgainOnRequest() {
         NameResolver.Args args = NameResolver.Args.newBuilder()
                 .setDefaultPort(1)
                 .setProxyDetector(address -> null)

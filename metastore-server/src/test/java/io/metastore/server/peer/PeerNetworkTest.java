@@ -62,7 +62,7 @@ class PeerNetworkTest {
         networks.forEach(PeerNetwork::close);
     }
 
-    /** One that answers "echo" with what it was sent. */
+    /** Starts a member that responds to "echo" with the request body. */
     private URI member(long clusterId, long id) throws Exception {
         int port = FreePorts.next();
         URI url = URI.create("http://127.0.0.1:" + port);
@@ -115,9 +115,9 @@ class PeerNetworkTest {
                 || from.connect(0).awaitReachable(to, 500);
     }
 
-    /** As {@code my_host} does not; 127.1 is one that needs no name server. */
+    /** gRPC rejects names such as {@code my_host}. 127.1 is such a name that needs no name server. */
     @Test
-    void hostsAreFoundWhoseNamesGrpcDoesNotTake() throws Exception {
+    void resolvesHostNamesThatGrpcRejects() throws Exception {
         URI url = URI.create("http://127.1:" + member(1, 7).getPort());
 
         assertThat(url.getHost()).isNull();
@@ -127,7 +127,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void membersOfOneClusterAnswerEachOther() throws Exception {
+    void membersOfOneClusterCanCallEachOther() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         PeerNetwork second = networks.get(1);
@@ -137,14 +137,14 @@ class PeerNetworkTest {
         byte[] answer = second.call(11, "echo", new byte[] {1, 2, 3}, BOUND).get();
 
         assertThat(answer).containsExactly(1, 2, 3);
-        // Who is called learns where the caller is.
+        // The callee learns the caller's URL.
         Eventually.await(BOUND, () -> "the way back", () -> reaches(networks.get(0), 12));
         assertThat(PeerDiscovery.askAny(DIALER, List.of(first)).orElseThrow().getClusterId())
                 .isEqualTo(1);
     }
 
     @Test
-    void aMemberThatStartsSaysOfAForwardedEntryThatItDidNothing() throws Exception {
+    void startingMemberRejectsAForwardedEntryAsNotLeader() throws Exception {
         URI first = member(1, 11);
         ProposalService.refuseMeanwhile(networks.get(0));
         member(1, 12);
@@ -160,7 +160,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void aMemberKnowsWhoCannotCallIt() throws Exception {
+    void memberKnowsWhichPeersCannotReachIt() throws Exception {
         URI first = member(1, 11);
         URI second = member(1, 12);
         // The plaintext URL that the second member announces is no fallback for a TLS URL.
@@ -177,7 +177,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void whoDoesNotAnswerIsCalledOnOneConnectionAtATime() throws Exception {
+    void unresponsivePeerIsDialedOnOneConnectionAtATime() throws Exception {
         member(1, 11);
         try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             silent.setSoTimeout((int) BOUND.toMillis());
@@ -194,9 +194,9 @@ class PeerNetworkTest {
         }
     }
 
-    /** As renewals of leases do while the leader waits for the others: raft's calls go the same way. */
+    /** Lease renewals pile up like this while the leader waits for its followers, and Raft shares their connection. */
     @Test
-    void manyCallsThatWaitDoNotEndTheConnection() throws Exception {
+    void manyPendingCallsDoNotCloseTheConnection() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         networks.get(0).handle("wait", (from, body, reply) -> {});
@@ -211,9 +211,9 @@ class PeerNetworkTest {
         assertThat(second.call(11, "echo", new byte[] {1}, BOUND).get()).containsExactly(1);
     }
 
-    /** One that answers nothing would else take all of this member's memory. */
+    /** Otherwise an unresponsive peer would exhaust this member's memory. */
     @Test
-    void onlySoMuchIsOnItsWayToAMember() throws Exception {
+    void bytesInFlightToAPeerAreLimited() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         networks.get(0).handle("wait", (from, body, reply) -> {});
@@ -235,7 +235,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void whatWasGivenUpCountsUntilItHasLeft() throws Exception {
+    void timedOutCallsCountTowardsTheLimitUntilSent() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         CompletableFuture<Void> reads = new CompletableFuture<>();
@@ -267,9 +267,9 @@ class PeerNetworkTest {
                 .containsExactly(1);
     }
 
-    /** Heartbeats alone would keep the lead for one whose entries do not arrive. */
+    /** Otherwise heartbeats would keep a leader in place whose entries do not arrive. */
     @Test
-    void withTheConnectionForEntriesTheOtherEndsToo() throws Exception {
+    void closingTheEntryConnectionClosesTheOtherToo() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         networks.get(0).handle("wait", (from, body, reply) -> {});
@@ -292,7 +292,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void whatIsOfAnotherClusterOrForAnotherMemberIsNotHeard() throws Exception {
+    void rejectsMessagesForAnotherClusterOrMember() throws Exception {
         URI first = member(1, 11);
         member(2, 12);
         member(1, 13);
@@ -311,7 +311,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void whatWasDamagedOnItsWayIsNotHeard() throws Exception {
+    void rejectsMessagesCorruptedInTransit() throws Exception {
         ManagedChannel channel = DIALER.channelTo(member(1, 11)).build();
         try {
             PeerCall call = PeerCall.newBuilder()
@@ -358,7 +358,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void whoWasRemovedIsToldWhenNobodyNeedsIt() throws Exception {
+    void removedMemberIsNotifiedOnceItIsNoLongerNeeded() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         removed.add(12L);
@@ -376,9 +376,9 @@ class PeerNetworkTest {
         assertThat(networks.get(1).connectedFor(11)).isNull();
     }
 
-    /** It could vote a second time in one term, and the others count on what it had. */
+    /** The member could vote twice in one term, and its peers rely on the data that it lost. */
     @Test
-    void whoHasLostItsDataHearsNobodyWhoKnowsIt() throws Exception {
+    void memberThatLostItsDataRejectsPeersThatRememberIt() throws Exception {
         URI first = member(1, 11);
         member(1, 12);
         PeerNetwork second = networks.get(1);
@@ -396,9 +396,9 @@ class PeerNetworkTest {
         Eventually.await(BOUND, () -> "one that has its data is called", () -> reaches(second, 11));
     }
 
-    /** Who was just added asks, and the one that it asks first has not heard of it. */
+    /** A new member may first query a peer that has not yet applied its addition. */
     @Test
-    void whoLagsBehindIsPassedOverAndAskedAgain() throws Exception {
+    void discoverySkipsAndRetriesALaggingPeer() throws Exception {
         URI first = member(1, 11);
         URI second = member(1, 12);
         List<URI> both = List.of(first, second);
@@ -412,9 +412,9 @@ class PeerNetworkTest {
         assertThat(asked.get(11L)).isEqualTo(3);
     }
 
-    /** What is wrong with a join is said in the end, by what the members know. */
+    /** The last response is needed to explain why the join failed. */
     @Test
-    void ofNobodyUpToDateTheLastAnswerIsTaken() throws Exception {
+    void discoveryUsesTheLastResponseIfNoPeerIsUpToDate() throws Exception {
         List<URI> urls = List.of(member(1, 11), member(1, 12));
 
         assertThat(PeerDiscovery.askUntil(DIALER, urls, answer -> false, Duration.ofSeconds(2)))
@@ -427,7 +427,7 @@ class PeerNetworkTest {
     }
 
     @Test
-    void whoIsNotThereIsNotWaitedFor() {
+    void unreachablePeerIsNotWaitedFor() {
         assertThat(PeerDiscovery.askAny(DIALER, List.of(URI.create("http://127.0.0.1:" + FreePorts.next()))))
                 .isEqualTo(Optional.empty());
     }

@@ -57,7 +57,7 @@ class PeerTlsTest {
         timer.shutdownNow();
     }
 
-    /** What a member is told; what is not said is as with {@code --peer-client-cert-auth} and the first authority. */
+    /** A member's TLS settings. The defaults are {@code --peer-client-cert-auth} and the first CA. */
     private final class Told {
         private final @Nullable Issued shown;
         private Path trusted = ca.certificate();
@@ -140,13 +140,13 @@ class PeerTlsTest {
         return caller;
     }
 
-    /** A member with this configuration reaches the first. */
+    /** Asserts that a member with this configuration reaches the first member. */
     private void assertHeard(long id, URI first, TlsConfig calling) throws Exception {
         PeerNetwork caller = caller(id, first, calling);
         Eventually.await(BOUND, () -> "a connection", () -> reaches(caller, 11));
     }
 
-    /** A member with this configuration does not; each case has one beside it that is heard. */
+    /** Asserts that a member with this configuration cannot reach the first. Each case also has an accepted control. */
     private void assertNotHeard(long id, URI first, TlsConfig calling) throws Exception {
         PeerNetwork caller = caller(id, first, calling);
         for (int i = 0; i < 3; i++) {
@@ -163,7 +163,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void onlyWhoShowsACertificateOfTheAuthorityIsHeard() throws Exception {
+    void acceptsOnlyCallersSignedByTheCa() throws Exception {
         TlsConfig mine = mutual(ca.issue("m1"));
         URI first = member(11, mine, mine);
 
@@ -174,7 +174,7 @@ class PeerTlsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"RSA", "Ed25519"})
-    void keysOfOtherKindsServeAsWell(String algorithm) throws Exception {
+    void supportsOtherKeyTypes(String algorithm) throws Exception {
         TestCa intermediate = ca.intermediate("intermediate", algorithm);
         TlsConfig mine = mutual(intermediate.issue("m1"));
         URI first = member(11, mine, mine);
@@ -184,10 +184,10 @@ class PeerTlsTest {
     }
 
     @Test
-    void onlyACertificateOfTheAuthorityIsBelieved() throws Exception {
+    void trustsOnlyServersSignedByTheCa() throws Exception {
         TestCa other = new TestCa(directory, "others");
         TlsConfig listening = mutual(other.issue("m1"));
-        // It lets in whom the one authority has signed, but shows a certificate of the other.
+        // The member trusts one CA, but presents a certificate from the other.
         URI first = member(11, listening, listening);
         Told believesOther = new Told(ca.issue("m2"));
         believesOther.trusted = other.certificate();
@@ -197,7 +197,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void aCertificateForAnotherHostIsNotBelieved() throws Exception {
+    void certificateForAnotherHostIsRejected() throws Exception {
         TlsConfig byName = mutual(ca.issueFor("m1", host("localhost")));
         URI address = member(11, byName, byName);
         URI name = URI.create("https://localhost:" + address.getPort());
@@ -219,7 +219,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void theCallersAddressIsNotLookedAtWhereThatIsSkipped() throws Exception {
+    void callerAddressCheckCanBeSkipped() throws Exception {
         Told skipping = new Told(ca.issue("m1"));
         skipping.verifiesAddresses = false;
         URI first = member(11, skipping.config(), skipping.config());
@@ -249,7 +249,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void aMemberCallsWithACertificateOfItsOwnIfItHasOne() throws Exception {
+    void memberDialsWithItsClientCertificateIfItHasOne() throws Exception {
         TlsConfig mine = mutual(ca.issue("m1"));
         URI first = member(11, mine, mine);
         Issued foreign = new TestCa(directory, "others").issue("m2");
@@ -285,7 +285,7 @@ class PeerTlsTest {
     }
 
     @Test
-    void aRenewedCertificateCountsWithoutARestart() throws Exception {
+    void renewedCertificateIsUsedWithoutARestart() throws Exception {
         Issued mine = ca.issue("m1");
         URI first = member(11, mutual(mine), mutual(mine));
         Issued foreign = new TestCa(directory, "others").issue("m2");
@@ -303,12 +303,12 @@ class PeerTlsTest {
     }
 
     @Test
-    void membersSignThemselves() throws Exception {
+    void membersCanUseSelfSignedCertificates() throws Exception {
         TlsConfig mine = selfSigned("fixtures");
         URI first = member(11, mine, mine);
 
         assertHeard(12, first, selfSigned("others"));
-        // Who knows an authority does not believe them.
+        // A member with a trusted CA rejects self-signed certificates.
         assertNotHeard(13, first, mutual(ca.issue("m3")));
     }
 }

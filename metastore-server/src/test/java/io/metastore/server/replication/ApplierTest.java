@@ -36,9 +36,9 @@ class ApplierTest {
 
     private final RequestMetrics metrics = new RequestMetrics(new Metrics());
 
-    /** What is agreed on while the member stops, and its connections have ended, is applied all the same. */
+    /** Entries committed during shutdown, after the connections have closed, are still applied. */
     @Test
-    void anAnswerThatNobodyCanBeGivenIsNoFailure() throws Exception {
+    void undeliverableResponseIsNotAFailure() throws Exception {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             Applier applier = applierOf(state, 1000);
@@ -53,7 +53,7 @@ class ApplierTest {
     }
 
     @Test
-    void theAnswersOfABatchHoldNoMoreThanOneMay() throws Exception {
+    void responsesOfABatchShareOneSizeLimit() throws Exception {
         Command put = new Command.Put(PutRequest.newBuilder()
                 .setValue(ByteString.copyFrom(new byte[600]))
                 .setPrevKv(true)
@@ -76,7 +76,7 @@ class ApplierTest {
         }
     }
 
-    /** As two deletions of very many keys. */
+    /** For example, two deletes of very many keys. */
     @Test
     void entriesThatTakeMuchMemoryAreNotWrittenTogether() throws Exception {
         Command large = new Command.Put(PutRequest.newBuilder()
@@ -114,7 +114,7 @@ class ApplierTest {
     }
 
     @Test
-    void workIsSeenWhileItLasts() throws Exception {
+    void reportsAnApplyOnlyWhileItRuns() throws Exception {
         List<Boolean> works = new ArrayList<>();
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
@@ -131,9 +131,9 @@ class ApplierTest {
         }
     }
 
-    /** The other members know nothing of this one's quota, and apply it. */
+    /** The peers do not know this member's quota, and apply the entry. */
     @Test
-    void whatIsBeyondTheQuotaTakesEffectAndOnlyItsClientIsRefused() throws Exception {
+    void entryOverTheQuotaIsAppliedButItsClientGetsAnError() throws Exception {
         ByteString key = ByteString.copyFromUtf8("k");
         Command put = new Command.Put(PutRequest.newBuilder().setKey(key).build());
         Command delete = new Command.DeleteRange(

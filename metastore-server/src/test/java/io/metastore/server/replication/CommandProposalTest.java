@@ -44,7 +44,7 @@ class CommandProposalTest {
     }
 
     @Test
-    void aFailureIsToldOnceOnTheThreadWhereItBegan() {
+    void failureIsReportedOnceOnTheOriginatingThread() {
         List<Runnable> queued = new ArrayList<>();
         CommandProposal proposal = proposalOf(queued::add);
 
@@ -59,7 +59,7 @@ class CommandProposalTest {
     }
 
     @Test
-    void whoBeganOnAThreadThatHasEndedIsGone() {
+    void failureIsDroppedIfTheOriginatingThreadHasExited() {
         CommandProposal proposal = proposalOf(task -> {
             throw new RejectedExecutionException("ended");
         });

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class LoopContextTest {
     @Test
-    void theEndOfATurnIsBehindWhatItHasToDoMeanwhile() throws Exception {
+    void endOfTurnTaskRunsAfterTasksQueuedMeanwhile() throws Exception {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         try {
             EventLoop loop = loops.next();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On one of two members, while the other is away. */
+/** Tests proposals on one member of two, while the other is down. */
 @Timeout(60)
 @Tag("member")
 class ProposerTest {
@@ -92,9 +92,9 @@ class ProposerTest {
         }
     }
 
-    /** The leader may long have done what these clients wait for, while this member is sent a snapshot, say. */
+    /** The leader may have applied these requests long ago, for example while this member receives a snapshot. */
     @Test
-    void aMemberThatIsBehindHasRoomForSomeRequestsOnly() throws Exception {
+    void laggingMemberLimitsPendingRequests() throws Exception {
         CommandProposal waiting = new CommandProposal(
                 ByteBuffer.allocate(64 * MIB),
                 0,
@@ -120,9 +120,9 @@ class ProposerTest {
         }
     }
 
-    /** It would have to be proposed by another, or later. */
+    /** After a wait, the command would be proposed by another leader or in a later term. */
     @Test
-    void whatOnlyTheLeaderOfATermMayProposeDoesNotWaitForOne() throws Exception {
+    void termBoundProposalDoesNotWaitForALeader() throws Exception {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT);
                 RaftNode raft = start(state);
@@ -131,9 +131,9 @@ class ProposerTest {
         }
     }
 
-    /** A member whose raft has failed is there until its process ends. */
+    /** A member whose Raft node has failed stays up until its process exits. */
     @Test
-    void requestsTimeOutWhereRaftIsOver() throws Exception {
+    void requestsTimeOutAfterRaftHasStopped() throws Exception {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             RaftNode raft = start(state);
@@ -151,9 +151,9 @@ class ProposerTest {
         }
     }
 
-    /** Timers of the member end after raft, and what they throw would make a failure of its end. */
+    /** The member's timers stop after Raft, and an exception in one would turn the shutdown into a failure. */
     @Test
-    void whoSubmitsWhenAllIsOverIsToldSo() throws Exception {
+    void submitAfterShutdownReportsAnErrorWithoutThrowing() throws Exception {
         try (MemoryEngine engine = new MemoryEngine();
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             RaftNode raft = start(state);

@@ -26,7 +26,7 @@ class AllowedNamesTest {
         "127.0.0.1, 127.0.0.2, false",
         "127.0.0.1, localhost, false"
     })
-    void anAddressCountsHoweverItIsSpelled(String certified, String allowed, boolean fits, @TempDir Path directory)
+    void addressMatchesInAnyNotation(String certified, String allowed, boolean fits, @TempDir Path directory)
             throws Exception {
         TestCa.Issued issued =
                 new TestCa(directory, "ca").issueFor("client", new GeneralName(GeneralName.iPAddress, certified));

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(10)
 class CallerAddressTest {
 
-    /** A pod is called by its service and namespace, and certificates are often for the namespace. */
+    /** A pod's DNS name includes its service and namespace, and certificates often cover the whole namespace. */
     @ParameterizedTest
     @CsvSource({
         "etcd-0.etcd.default.svc, true",
@@ -29,7 +29,7 @@ class CallerAddressTest {
         "an-other, false",
         "10.0.0.1, false"
     })
-    void aStarStandsForAnyNumberOfLabels(String host, boolean isNamed) {
+    void wildcardMatchesAnyNumberOfLabels(String host, boolean isNamed) {
         assertThat(CallerAddress.isNamed(List.of("*.default.svc", "other"), host))
                 .isEqualTo(isNamed);
     }

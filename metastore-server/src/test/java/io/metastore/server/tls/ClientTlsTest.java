@@ -78,11 +78,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** One port with TLS, asked by gRPC and HTTP clients with all kinds of certificates. */
+/** Tests one TLS port with gRPC and HTTP clients and all kinds of certificates. */
 @Timeout(60)
 @Tag("member")
 class ClientTlsTest {
-    /** A kind of record. */
+    /** A TLS record type. */
     private static final byte HANDSHAKE = 22;
 
     @TempDir
@@ -140,7 +140,7 @@ class ClientTlsTest {
                 URI.create("x://" + server.clientEndpoints().get(0)).getPort());
     }
 
-    /** For gRPC, trusting the authority and showing the certificate. */
+    /** Opens a gRPC channel that trusts the CA and presents the certificate. */
     private ManagedChannel channel(TestCa trusted, @Nullable Issued shown) throws SSLException {
         SslContextBuilder tls =
                 GrpcSslContexts.forClient().trustManager(trusted.certificate().toFile());
@@ -204,7 +204,7 @@ class ClientTlsTest {
         assertThat(get(tls, HttpClient.Version.HTTP_2, "/nope").statusCode()).isEqualTo(404);
     }
 
-    /** The list is for names that are not verified. */
+    /** The host whitelist applies only where TLS does not verify the host name. */
     @Test
     void hostsNeedNotBeListedInEitherVersionOfHttp() throws Exception {
         start(Map.of(Flag.HOST_WHITELIST, "other"));
@@ -217,7 +217,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void theAuditLogTellsCertificateAndUserApart() throws Exception {
+    void auditLogDistinguishesCertificateFromUser() throws Exception {
         Path log = directory.resolve("audit.log");
         startMutual(Map.of(Flag.AUDIT_LOG, log.toString()));
         Issued alice = ca.issue("alice");
@@ -232,7 +232,7 @@ class ClientTlsTest {
                         .contains("\"user\":\"alice\",\"certificate\":\"alice\",\"remote\":"));
     }
 
-    /** The users have no passwords: their certificates tell who they are. */
+    /** The users have no passwords: their certificates identify them. */
     private void enableAuth(List<String> users) {
         ManagedChannel inProcess = server.channel();
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(inProcess);
@@ -269,7 +269,7 @@ class ClientTlsTest {
 
     /** As in etcd, where the gateway's own certificate would be seen. */
     @Test
-    void overTheGatewayACertificateTellsNobodyWhoItIs() throws Exception {
+    void certificateDoesNotAuthenticateAUserThroughTheGateway() throws Exception {
         startMutual(Map.of());
         enableAuth(List.of("root"));
         Issued root = ca.issue("root");
@@ -283,7 +283,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void theGatewayAnswersInBothVersionsOfHttp() throws Exception {
+    void gatewayServesBothHttpVersions() throws Exception {
         start(Map.of());
         SSLContext tls = jdk(ca, null);
         for (HttpClient.Version version : HttpClient.Version.values()) {
@@ -323,7 +323,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void onlyClientsOfTheAuthorityGetIn() throws Exception {
+    void acceptsOnlyClientsSignedByTheCa() throws Exception {
         startMutual(Map.of());
         TestCa stranger = new TestCa(directory, "stranger");
 
@@ -340,7 +340,7 @@ class ClientTlsTest {
 
     @ParameterizedTest
     @CsvSource({"RSA, RSA", "EC, RSA", "RSA, EC", "Ed25519, Ed25519", "EC, Ed25519", "Ed25519, RSA"})
-    void keysOfEachKindServeBelowAnIntermediateAuthority(String ofRoot, String below) throws Exception {
+    void everyKeyTypeWorksWithAnIntermediateCa(String ofRoot, String below) throws Exception {
         ca = new TestCa(directory, "root", ofRoot);
         TestCa intermediate = ca.intermediate("intermediate", below);
         install(intermediate.issue("server"));
@@ -373,7 +373,7 @@ class ClientTlsTest {
 
     @ParameterizedTest
     @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
-    void aKeyThatOthersMayReadIsWarnedOfAndUsed(String mode, int warnings) throws Exception {
+    void keyReadableByOthersIsUsedWithAWarning(String mode, int warnings) throws Exception {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
         assertThat(toldAtStart(SecretFiles.class, Map.of()))
                 .filteredOn(line -> line.endsWith("file=%s mode=%s".formatted(key, mode)))
@@ -383,7 +383,7 @@ class ClientTlsTest {
 
     @ParameterizedTest
     @CsvSource({"false, 1", "true, 0"})
-    void allowedNamesAreWarnedOfWhereNobodyIsAskedForACertificate(boolean asked, int warnings) throws Exception {
+    void allowedNamesWithoutClientCertAuthLogAWarning(boolean asked, int warnings) throws Exception {
         Map<Flag, String> options = Map.of(
                 Flag.CLIENT_CERT_ALLOWED_CN,
                 "alice",
@@ -408,7 +408,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void aNewCertificateHoldsForTheNextConnection() throws Exception {
+    void newCertificateAppliesToTheNextConnection() throws Exception {
         start(Map.of());
         assertThat(put(ca, null)).isEqualTo(Status.Code.OK);
         TestCa other = new TestCa(directory, "other");
@@ -437,7 +437,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void aNewAuthorityHoldsForTheNextConnection() throws Exception {
+    void newCaAppliesToTheNextConnection() throws Exception {
         Path trusted = directory.resolve("trusted.pem");
         Files.copy(ca.certificate(), trusted);
         startMutual(Map.of(Flag.TRUSTED_CA_FILE, trusted.toString()));
@@ -451,7 +451,7 @@ class ClientTlsTest {
         assertThat(put(ca, other.issue("client"))).isEqualTo(Status.Code.OK);
     }
 
-    /** Else each change of the files, and each member that is closed, would leave native memory behind. */
+    /** Otherwise every file change and every closed member would leak native memory. */
     @Test
     void aContextThatWasReplacedIsFreedByTheCollector() throws Exception {
         assumeThat(OpenSsl.isAvailable()).isTrue();
@@ -500,7 +500,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void versionsAndCipherSuitesAreThoseAskedFor() throws Exception {
+    void versionsAndCipherSuitesAreConfigurable() throws Exception {
         start(Map.of(
                 Flag.TLS_MAX_VERSION, "TLS1.2",
                 Flag.CIPHER_SUITES, "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"));
@@ -531,7 +531,10 @@ class ClientTlsTest {
         assertThat(answerToHello(2)).as("to TLS 1.1").isNotEqualTo(HANDSHAKE);
     }
 
-    /** The kind of record that answers a client of version 3.{@code minor}; -1 if none does. Java itself speaks no old ones. */
+    /**
+     * Returns the record type sent in response to a ClientHello of version 3.{@code minor}, or -1 if there is none.
+     * Java's own client does not speak the old versions.
+     */
     private int answerToHello(int minor) throws IOException {
         ByteBuffer hello = ByteBuffer.allocate(76);
         hello.put(new byte[] {HANDSHAKE, 3, 1, 0, 71, 1, 0, 0, 67, 3, (byte) minor});
@@ -549,7 +552,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void whatIsNoHandshakeIsClosed() throws Exception {
+    void connectionWithoutAHandshakeIsClosed() throws Exception {
         start(Map.of());
 
         assertThat(exchange("GET /health HTTP/1.1\r\nHost: x\r\n\r\n")).isEmpty();
@@ -569,7 +572,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void halfOpenHandshakesHoldUpNobody() throws Exception {
+    void halfOpenHandshakesDoNotBlockOtherClients() throws Exception {
         start(Map.of());
         Socket[] silent = new Socket[200];
         try {
@@ -588,7 +591,7 @@ class ClientTlsTest {
         }
     }
 
-    /** What the server says to these bytes until it closes the connection. */
+    /** Sends the bytes and returns all that the server sends until it closes the connection. */
     private String exchange(String bytes) throws IOException {
         try (Socket socket = new Socket()) {
             socket.connect(address());
@@ -633,7 +636,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void filesThatCannotBeUsedAreToldAtStart() throws Exception {
+    void unusableFilesAreReportedAtStart() throws Exception {
         Files.copy(ca.issue("another").key(), key, StandardCopyOption.REPLACE_EXISTING);
         assertThatThrownBy(() -> start(Map.of()))
                 .isInstanceOf(StartException.class)
@@ -645,9 +648,9 @@ class ClientTlsTest {
                 .hasMessageContaining("server.key");
     }
 
-    /** Else all the others would have to be started to hear of it. */
+    /** Otherwise the operator would have to start all other members to see the error. */
     @Test
-    void filesThatCannotBeUsedAreToldWithoutWaitingForOtherMembers() throws Exception {
+    void unusableFilesAreReportedWithoutWaitingForPeers() throws Exception {
         Files.delete(key);
         String mine = "http://127.0.0.1:" + FreePorts.next();
         Map<Flag, String> oneOfTwo = Map.of(

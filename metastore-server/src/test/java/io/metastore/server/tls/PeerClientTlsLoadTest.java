@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member needs of TLS to call others, at its start and later. */
+/** Tests when a member loads the TLS context for dialing peers. */
 @Timeout(30)
 class PeerClientTlsLoadTest {
     @Test
-    void withoutTlsNothingIsMadeUntilAMemberIsCalledWithIt() throws IOException {
+    void withoutTlsSettingsTheContextIsCreatedOnFirstUse() throws IOException {
         PeerClientTls tls = PeerClientTls.load(TlsConfig.NONE);
         assertThat(tls.isMade()).isFalse();
 
@@ -24,7 +24,7 @@ class PeerClientTlsLoadTest {
     }
 
     @Test
-    void filesThatCannotBeReadAreToldAtStart(@TempDir Path directory) {
+    void unreadableFilesAreReportedAtStart(@TempDir Path directory) {
         TlsConfig missing = new TlsConfig(
                 null,
                 null,

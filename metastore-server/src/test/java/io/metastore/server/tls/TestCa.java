@@ -33,7 +33,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** An authority that signs what a test asks for. */
+/** A CA that issues certificates for tests. */
 public final class TestCa {
     private static final Duration LONG = Duration.ofDays(2);
     private static final GeneralNames EVERY_NAME_OF_LOOPBACK = new GeneralNames(new GeneralName[] {
@@ -43,7 +43,7 @@ public final class TestCa {
     private final Path directory;
     private final String name;
     private final String algorithm;
-    /** The authorities from this one up, without the root. */
+    /** The CA certificates from this one up, without the root. */
     private final String chain;
 
     private final KeyPair keys;
@@ -61,7 +61,7 @@ public final class TestCa {
         this(directory, name, "EC");
     }
 
-    /** @param algorithm of its own key and of those that it issues: EC, RSA or Ed25519 */
+    /** @param algorithm the key algorithm of the CA and the certificates that it issues: EC, RSA or Ed25519 */
     public TestCa(Path directory, String name, String algorithm) {
         this(directory, name, algorithm, null);
     }
@@ -79,7 +79,7 @@ public final class TestCa {
         write(certificate, own);
     }
 
-    /** An authority below this one. What it issues has its certificate behind the own. */
+    /** Creates an intermediate CA, which appends its own certificate to those that it issues. */
     public TestCa intermediate(String itsName, String itsAlgorithm) {
         return new TestCa(directory, itsName, itsAlgorithm, this);
     }
@@ -88,7 +88,7 @@ public final class TestCa {
         return certificate;
     }
 
-    /** For localhost and 127.0.0.1, as client and as server. */
+    /** Issues a client and server certificate for localhost and 127.0.0.1. */
     public Issued issue(String commonName) {
         return issue(commonName, Instant.now().plus(LONG));
     }
@@ -97,7 +97,7 @@ public final class TestCa {
         return issue(commonName, end, EVERY_NAME_OF_LOOPBACK);
     }
 
-    /** For these alone, such as {@code new GeneralName(GeneralName.dNSName, "host")}. */
+    /** Issues a certificate for only these names, such as {@code new GeneralName(GeneralName.dNSName, "host")}. */
     public Issued issueFor(String commonName, GeneralName... names) {
         return issue(commonName, Instant.now().plus(LONG), new GeneralNames(names));
     }
@@ -112,7 +112,7 @@ public final class TestCa {
         return new Issued(file, key, number);
     }
 
-    /** A list that revokes these. */
+    /** Writes a CRL that revokes the given certificates. */
     public void revoke(Path list, Issued... revoked) {
         X509v2CRLBuilder builder = new X509v2CRLBuilder(new X500Name(name), new Date());
         for (Issued one : revoked) {
@@ -140,7 +140,7 @@ public final class TestCa {
         }
     }
 
-    /** An authority is for no names. */
+    /** Signs a certificate. A CA certificate has no subject alternative names. */
     private byte[] sign(String subject, KeyPair pair, Instant end, BigInteger number, @Nullable GeneralNames names) {
         try {
             JcaX509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(

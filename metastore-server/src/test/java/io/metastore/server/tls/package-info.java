@@ -1,4 +1,4 @@
-/** Ports with TLS, as clients of every kind find them. */
+/** Tests of TLS ports with all kinds of clients. */
 @NullMarked
 package io.metastore.server.tls;
 

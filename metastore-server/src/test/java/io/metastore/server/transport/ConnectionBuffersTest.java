@@ -19,7 +19,7 @@ class ConnectionBuffersTest {
         connection.close();
     }
 
-    /** How large a buffer is that is asked for as gRPC does. */
+    /** Requests a buffer as gRPC does, and returns its size. */
     private int sizeOf(int askedBytes) {
         ByteBuf buffer = connection.alloc().buffer(askedBytes, askedBytes);
         try {
@@ -41,7 +41,7 @@ class ConnectionBuffersTest {
     }
 
     @Test
-    void noneIsWidenedOnceNobodyWantsIt() {
+    void noBufferIsWidenedAfterTheRequestIsWithdrawn() {
         buffers.widenNext(10, 100);
         buffers.widenNone();
 
@@ -49,7 +49,7 @@ class ConnectionBuffersTest {
     }
 
     @Test
-    void anotherThreadGetsWhatItAsksFor() throws Exception {
+    void anotherThreadGetsTheRequestedSize() throws Exception {
         buffers.widenNext(10, 100);
         AtomicInteger others = new AtomicInteger();
         Thread other = new Thread(() -> others.set(sizeOf(10)));
@@ -61,7 +61,7 @@ class ConnectionBuffersTest {
     }
 
     @Test
-    void whatSurroundsMessagesIsOnTheHeapAndGrows() {
+    void framingBuffersAreOnTheHeapAndGrow() {
         byte[] text = new byte[1000];
         for (ByteBuf small :
                 List.of(connection.alloc().buffer(), connection.alloc().buffer(9))) {
@@ -83,9 +83,9 @@ class ConnectionBuffersTest {
         longOne.release();
     }
 
-    /** Else clients that do not read could fill the heap with them, which ends the member. */
+    /** Otherwise stalled clients could fill the heap with messages and crash the member. */
     @Test
-    void mostMessagesThatWaitAreOutsideOfTheHeap() {
+    void mostQueuedMessagesAreOffHeap() {
         int size = WriteCoalescingHandler.MAX_COPIED_BYTES;
         int few = ConnectionBuffers.MAX_SHORT_BYTES / size;
         List<ByteBuf> waiting = new ArrayList<>();

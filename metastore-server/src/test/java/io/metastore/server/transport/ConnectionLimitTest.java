@@ -73,7 +73,7 @@ class ConnectionLimitTest {
     }
 
     @Test
-    void whoComesBeyondItWaitsUntilAnotherHasGone() throws Exception {
+    void connectionOverTheLimitWaitsUntilAnotherCloses() throws Exception {
         Channel socket = listen(new ConnectionLimit(2));
         for (int i = 0; i < 3; i++) {
             connect(socket);
@@ -90,7 +90,7 @@ class ConnectionLimitTest {
     }
 
     @Test
-    void allSocketsShareIt() throws Exception {
+    void allSocketsShareTheLimit() throws Exception {
         ConnectionLimit limit = new ConnectionLimit(1);
         Channel one = listen(limit);
         Channel other = listen(limit);

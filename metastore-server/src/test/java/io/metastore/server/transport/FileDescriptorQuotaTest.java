@@ -16,13 +16,13 @@ class FileDescriptorQuotaTest {
     }
 
     @Test
-    void whereFewAreFreeMembersStillReachEachOther() {
+    void peersCanConnectWhenFewDescriptorsAreFree() {
         assertThat(FileDescriptorQuota.PEERS.of(100)).isEqualTo(32);
         assertThat(FileDescriptorQuota.PEERS.of(-1)).isEqualTo(32);
     }
 
     @Test
-    void whereNobodyTellsThereIsNoBound() {
+    void unknownDescriptorLimitMeansUnlimited() {
         assertThat(FileDescriptorQuota.CLIENTS.of(Long.MAX_VALUE)).isEqualTo(Integer.MAX_VALUE);
     }
 }

@@ -71,7 +71,7 @@ class ProtocolDetectorTest {
             context.pipeline().replace(context.name(), "grpc", new ChannelInboundHandlerAdapter());
         };
         EmbeddedChannel connection = new EmbeddedChannel(new ProtocolDetector(offer, withGrpc ? grpc : null));
-        // Like what gRPC puts behind a connection that is not negotiated.
+        // Stands in for the handler that gRPC adds until protocol negotiation completes.
         connection.pipeline().addLast("waiting", new ChannelInboundHandlerAdapter());
         return connection;
     }
@@ -89,7 +89,7 @@ class ProtocolDetectorTest {
     }
 
     @Test
-    void aPrefaceIsGrpcs() {
+    void http2PrefaceGoesToGrpc() {
         EmbeddedChannel connection = connection(true, true);
 
         connection.writeInbound(bytes(PREFACE));
@@ -126,7 +126,7 @@ class ProtocolDetectorTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\u0016\u0003\u0001", "GET /"})
-    void whatIsNotServedIsClosed(String start) {
+    void unsupportedProtocolIsClosed(String start) {
         EmbeddedChannel connection = connection(false, true);
         connection.writeInbound(bytes(start));
         assertThat(connection.isOpen()).isFalse();
@@ -139,15 +139,15 @@ class ProtocolDetectorTest {
         assertThat(connection.isOpen()).isFalse();
     }
 
-    /** Else anybody could use up the connections that there may be. */
+    /** Otherwise any client could exhaust the connection limit. */
     @ParameterizedTest
     @ValueSource(strings = {"", "PRI", "\u0016\u0003\u0001"})
-    void whoDoesNotGoOnIsClosed(String start, @TempDir Path directory) throws Exception {
+    void stalledConnectionIsClosed(String start, @TempDir Path directory) throws Exception {
         EmbeddedChannel connection = connection(true, true, selfSigned(directory));
         connection.writeInbound(bytes(start));
         assertThat(connection.isOpen()).isTrue();
 
-        for (int minute = 0; minute < 2; minute++) { // with TLS it is told first, and may take that
+        for (int minute = 0; minute < 2; minute++) { // TLS notifies the client before closing, which may take this long
             connection.advanceTimeBy(1, TimeUnit.MINUTES);
             connection.runPendingTasks();
         }
@@ -162,9 +162,9 @@ class ProtocolDetectorTest {
         return ServerTls.load(TlsConfig.verifyingNobody(certificate, List.of(), List.of("TLSv1.3")), Runnable::run);
     }
 
-    /** What clients with several endpoints do: they connect to all, and call one. */
+    /** Clients with several endpoints connect to all of them but call only one. */
     @Test
-    void whoConnectsAheadOfItsFirstCallIsGrpcs(@TempDir Path directory) throws Exception {
+    void connectionOpenedBeforeItsFirstCallGoesToGrpc(@TempDir Path directory) throws Exception {
         EmbeddedChannel connection = connection(true, true, selfSigned(directory));
         SslContext trusting = SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
@@ -184,7 +184,7 @@ class ProtocolDetectorTest {
         assertThat(connection.isOpen()).isTrue();
     }
 
-    /** Until neither has anything more to say. */
+    /** Relays bytes until neither side has more to send. */
     private static void exchange(EmbeddedChannel client, EmbeddedChannel server) {
         boolean talking = true;
         while (talking) {
@@ -202,9 +202,9 @@ class ProtocolDetectorTest {
         return told;
     }
 
-    /** One that is revoked, say: that is looked at after the handshake, when the first request may be there already. */
+    /** Revocation, for example, is checked after the handshake, when the first request may already have arrived. */
     @Test
-    void whatComesWithARefusedCertificateIsNotServed(@TempDir Path directory) throws Exception {
+    void requestWithARejectedCertificateIsNotServed(@TempDir Path directory) throws Exception {
         TestCa ca = new TestCa(directory, "ca");
         TlsConfig mutual = new TlsConfig(
                 ca.issue("server").files(),
@@ -229,7 +229,7 @@ class ProtocolDetectorTest {
         assertThat(plain).isEmpty();
     }
 
-    /** As a real channel, whose handlers stay until the read that brought the bytes is over. */
+    /** Like a real channel, keeps its handlers until the current read completes. */
     private static final class ClosesLater extends ChannelOutboundHandlerAdapter {
         @Override
         public void close(ChannelHandlerContext context, ChannelPromise promise) {}

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class WriteCoalescingHandlerTest {
-    /** What was passed on; it has left when the test says so. */
+    /** The buffers that the handler forwarded. The test decides when their writes complete. */
     private final List<ByteBuf> passed = new ArrayList<>();
 
     private final List<ChannelPromise> outcomes = new ArrayList<>();
@@ -48,7 +48,7 @@ class WriteCoalescingHandlerTest {
         passed.forEach(ByteBuf::release);
     }
 
-    /** There is no memory outside the heap. */
+    /** Simulates exhausted direct memory. */
     private static final class Full extends AbstractByteBufAllocator {
         @Override
         protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
@@ -66,7 +66,7 @@ class WriteCoalescingHandlerTest {
         }
     }
 
-    /** On the heap. */
+    /** Returns the text in a heap buffer. */
     private static ByteBuf bytes(String text) {
         return Unpooled.copiedBuffer(text, US_ASCII);
     }
@@ -80,7 +80,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void smallBuffersLeaveInOne() {
+    void smallBuffersAreCoalesced() {
         List<ByteBuf> small = List.of(bytes("head "), bytes("message "), Unpooled.EMPTY_BUFFER, bytes("trailers"));
         small.forEach(connection::write);
         assertThat(passed).isEmpty();
@@ -92,7 +92,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void largeOnesStayAsTheyAreAndWhereTheyAre() {
+    void largeBuffersPassUnchangedAndInOrder() {
         ByteBuf large = outsideOfTheHeap(WriteCoalescingHandler.MAX_COPIED_BYTES + 1);
         for (ByteBuf next : List.of(bytes("a"), bytes("b"), large, bytes("c"), bytes("d"))) {
             connection.write(next);
@@ -107,7 +107,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void oneAloneIsNotCopied() {
+    void singleBufferIsNotCopied() {
         ByteBuf alone = outsideOfTheHeap(17);
         connection.write(alone);
 
@@ -117,9 +117,9 @@ class WriteCoalescingHandlerTest {
         assertThat(passed.get(0)).isSameAs(alone);
     }
 
-    /** It may find no memory for that, and what follows would leave all the same. */
+    /** The socket's copy could run out of memory, and later buffers would still be sent. */
     @Test
-    void nothingIsLeftToTheSocketToCopy() {
+    void socketReceivesOnlyDirectBuffers() {
         ByteBuf large = Unpooled.wrappedBuffer(new byte[WriteCoalescingHandler.MAX_JOINED_BYTES + 1]);
         connection.write(bytes("ping"));
         connection.write(large);
@@ -133,7 +133,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void whatIsTooMuchForOneLeavesInSeveral() {
+    void writesTooLargeForOneBufferUseSeveral() {
         StringBuilder written = new StringBuilder();
         for (int i = 0; i < 100; i++) {
             String text = "%1000d".formatted(i);
@@ -163,9 +163,9 @@ class WriteCoalescingHandlerTest {
         assertThat(flushes).isEqualTo(2);
     }
 
-    /** Else gRPC would take a client that does not read for one that does, and close connections before all has left. */
+    /** Otherwise gRPC would not notice a stalled client, and would close connections before all data is sent. */
     @Test
-    void whoWroteIsToldWhenItHasLeft() {
+    void writeCompletesWhenItsBytesAreSent() {
         ChannelFuture first = connection.write(bytes("a"));
         ChannelFuture second = connection.write(bytes("b"));
         connection.flush();
@@ -178,7 +178,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void whoWroteIsToldWhenItCannotLeave() {
+    void writeFailsWhenItsBytesCannotBeSent() {
         ChannelFuture first = connection.write(bytes("a"));
         ChannelFuture second = connection.write(bytes("b"));
         connection.flush();
@@ -191,7 +191,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void nothingIsLeftBehindByAConnectionThatEnds() {
+    void closedConnectionLeaksNothing() {
         EmbeddedChannel ending = new EmbeddedChannel(new WriteCoalescingHandler());
         List<ByteBuf> small = List.of(bytes("a"), bytes("b"));
         List<ChannelFuture> writes = small.stream().map(ending::write).toList();
@@ -202,9 +202,9 @@ class WriteCoalescingHandlerTest {
         assertThat(small).allMatch(buffer -> buffer.refCnt() == 0);
     }
 
-    /** A client would take it for the head of a frame. */
+    /** A client would mistake the following bytes for a frame header. */
     @Test
-    void nothingFollowsWhatFoundNoMemory() {
+    void nothingIsSentAfterAnAllocationFailure() {
         EmbeddedChannel full = new EmbeddedChannel(new WriteCoalescingHandler());
         full.config().setAllocator(new Full());
         List<ByteBuf> frame = List.of(bytes("head"), outsideOfTheHeap(WriteCoalescingHandler.MAX_COPIED_BYTES + 1));
@@ -220,7 +220,7 @@ class WriteCoalescingHandlerTest {
     }
 
     @Test
-    void nothingFollowsWhatCannotBeRead() {
+    void nothingIsSentAfterAnUnreadableBuffer() {
         EmbeddedChannel broken = new EmbeddedChannel(new WriteCoalescingHandler());
         ByteBuf gone = bytes("gone");
         ByteBuf other = bytes("other");

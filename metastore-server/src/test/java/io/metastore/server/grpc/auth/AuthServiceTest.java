@@ -122,7 +122,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void urlsOfANewMemberAreLookedAtBeforeWhoAsksForIt() {
+    void memberAddValidatesUrlsBeforeCheckingAuth() {
         users.setUp().enable();
         ClusterGrpc.ClusterBlockingStub anybody = ClusterGrpc.newBlockingStub(users.anonymous());
         MemberAddRequest valid =
@@ -136,7 +136,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void usersTouchWhatTheyMay() {
+    void usersAccessOnlyPermittedKeys() {
         users.setUp().enable();
         Channel alice = users.alice();
 
@@ -152,7 +152,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void tokenIsUnderstoodWhereTheGatewayPutsIt() {
+    void tokenIsAcceptedInTheGatewaysHeader() {
         users.setUp().enable();
         String token = users.token("alice", ALICE_PASSWORD);
         for (String value : new String[] {token, "Bearer " + token}) {
@@ -165,7 +165,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void wrongPasswordAndUnknownUserAreToldTheSame() {
+    void wrongPasswordAndUnknownUserGetTheSameError() {
         users.setUp().enable();
 
         assertThat(failure(() -> users.token("alice", "wrong"))).isEqualTo(said(EtcdError.AUTH_FAILED));
@@ -189,7 +189,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void emptyPasswordIsOne() {
+    void emptyPasswordIsValid() {
         users.addUser("empty", "");
         users.setUp().enable();
 
@@ -204,7 +204,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void hashOfTheClientCountsOnlyWhereNoPasswordIsGiven() {
+    void clientHashIsUsedOnlyWithoutAPassword() {
         users.setUp();
         String hash = Base64.getEncoder()
                 .encodeToString("$2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW"
@@ -237,7 +237,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void tokenEndsWithItsPasswordItsUserAndWithAuth() {
+    void passwordChangeUserDeletionAndAuthDisableInvalidateTokens() {
         users.setUp().enable();
         Channel before = users.alice();
         changePassword("alice", ALICE_PASSWORD, "");
@@ -256,7 +256,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void changedRoleCountsAtOnceForATokenInUse() {
+    void roleChangeAppliesImmediatelyToExistingTokens() {
         users.setUp().enable();
         Channel alice = users.alice();
         assertThat(failure(() -> put(alice, "z"))).isEqualTo(DENIED);
@@ -267,9 +267,9 @@ class AuthServiceTest {
         assertThat(failure(() -> put(alice, "z"))).isEqualTo(DENIED);
     }
 
-    /** A client that reads one part has one more on its way: of ten keys, then of twenty. */
+    /** When the client has read the first chunk, of ten keys, the second, of twenty, is already in flight. */
     @Test
-    void streamThatChangesOfUsersOvertakeFailsInTheEnd() {
+    void rangeStreamEventuallyFailsAfterAnAuthChange() {
         users.setUp().enable();
         Channel alice = users.alice();
         for (int i = 0; i < 100; i++) {
@@ -417,15 +417,15 @@ class AuthServiceTest {
     }
 
     @Test
-    void waitingForALockEndsWithThePermission() throws Exception {
+    void lockWaitFailsWhenThePermissionIsRevoked() throws Exception {
         users.setUp().enable();
         LockRequest request =
                 LockRequest.newBuilder().setName(copyFromUtf8("a/lock")).build();
         var held = LockGrpc.newBlockingStub(users.root()).lock(request);
         var waiting = LockGrpc.newFutureStub(users.alice()).lock(request);
         Eventually.await(BOUND, () -> "alice queues", () -> count(users.root(), "a/lock/", "a/lock0") == 2);
-        // Until she watches the key before hers she asks, and a question that a change of permissions overtakes has an
-        // answer of its own.
+        // Wait until alice watches her predecessor's key. Before that she sends requests, which fail with a different
+        // error if permissions change concurrently.
         Eventually.await(BOUND, () -> "alice waits", () -> metrics().contains("etcd_debugging_mvcc_watcher_total 1"));
         assertThat(held.hasHeader()).isTrue();
 
@@ -441,9 +441,11 @@ class AuthServiceTest {
                 .startsWith("FAILED_PRECONDITION: rpc error: code = PermissionDenied");
     }
 
-    /** With the credentials that he waited with: etcd has none left by then, and leaves the key to its lease. */
+    /**
+     * The delete uses the waiter's credentials. etcd has lost them by then, and leaves the key until its lease expires.
+     */
     @Test
-    void whoStopsWaitingForALockTakesHisKeyWithHim() {
+    void canceledLockWaiterDeletesItsKey() {
         users.setUp().enable();
         LockRequest request =
                 LockRequest.newBuilder().setName(copyFromUtf8("a/lock")).build();
@@ -491,7 +493,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void jwtIsOldAfterAnyChangeOfUsersOrRoles() throws Exception {
+    void jwtIsStaleAfterAnyChangeOfUsersOrRoles() throws Exception {
         member.close();
         Path secret = Files.writeString(directory.resolve("secret"), "shared");
         start(StorageEngine.MEMORY, Map.of(Flag.AUTH_TOKEN, "jwt,sign-method=HS256,priv-key=" + secret));
@@ -509,7 +511,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void tokenThatIsNotUsedEnds() throws Exception {
+    void unusedTokenExpires() throws Exception {
         member.close();
         start(StorageEngine.MEMORY, Map.of(Flag.AUTH_TOKEN_TTL, "1"));
         users.setUp().enable();
@@ -522,7 +524,7 @@ class AuthServiceTest {
         assertThat(failure(() -> get(alice, "a1"))).isEqualTo(BAD_TOKEN);
     }
 
-    /** A guard against the flood: each is answered, and whoever has logged in is served all along. */
+    /** During a login flood, every attempt gets a response and authenticated clients are still served. */
     @Test
     void twoHundredWrongPasswordsDisturbNobody() throws Exception {
         users.setUp().enable();
@@ -552,9 +554,9 @@ class AuthServiceTest {
         assertThat(answers).contains(said(EtcdError.AUTH_FAILED));
     }
 
-    /** So it is when a member comes back that had many clients. */
+    /** This happens when a member with many clients restarts. */
     @Test
-    void threeHundredWithTheSamePasswordAreLetInTogether() throws Exception {
+    void threeHundredConcurrentLoginsWithOnePasswordSucceed() throws Exception {
         member.close();
         start(StorageEngine.MEMORY, Map.of(Flag.BCRYPT_COST, "9"));
         users.setUp().enable();
@@ -613,7 +615,7 @@ class AuthServiceTest {
                     "$2a$")) {
                 assertThat(logged).doesNotContain(word);
             }
-            // The hashes are there, and nothing that they were made of.
+            // The files contain the hashes but not the passwords.
             try (Stream<Path> files = Files.walk(directory.resolve("ROCKSDB"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);

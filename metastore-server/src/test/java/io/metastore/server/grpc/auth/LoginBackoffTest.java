@@ -53,7 +53,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void guessesThatCameTogetherArePaidForAfterwards() {
+    void concurrentGuessesAreChargedAfterwards() {
         guess(ONE, "root", 32);
         pass(29_999);
         assertThat(admits(ONE, "root")).isFalse();
@@ -70,7 +70,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void whoWasNotWrongIsNotLockedOut() {
+    void addressWithoutFailuresIsNotLockedOut() {
         guess(ONE, "root", 30);
         assertThat(admits(OTHER, "root")).isTrue();
         assertThat(admits(null, "root")).isTrue();
@@ -88,7 +88,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void whoWasWrongLongAgoIsNotHeldBackByOthers() {
+    void addressWithOnlyOldFailuresIsNotThrottledByOthers() {
         guess(OTHER, "root", 1);
         pass(60_999);
         guess(ONE, "root", 30);
@@ -121,13 +121,13 @@ class LoginBackoffTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "::1"})
-    void thisMachineIsNotSlowedDown(String address) {
+    void localClientsAreNotThrottled(String address) {
         guess(InetAddresses.forString(address), "root", 30);
         assertThat(admits(InetAddresses.forString(address), "root")).isTrue();
     }
 
     @Test
-    void onlySoManyAddressesAreRemembered() {
+    void numberOfTrackedAddressesIsLimited() {
         guess(ONE, "a", 3);
         assertThat(admits(ONE, "a")).isFalse();
         for (int i = 1; i <= LoginBackoff.REMEMBERED; i++) {

@@ -85,7 +85,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void candidateThatStandsAgainChangesItsValueAndKeepsItsPlace() {
+    void repeatedCampaignUpdatesTheValueAndKeepsItsPlace() {
         var unused = election.campaign(candidate("e", 0xa1, "v"));
 
         CampaignResponse again = election.campaign(candidate("e", 0xa1, "other"));
@@ -122,9 +122,9 @@ class ElectionServiceTest {
         Eventually.await(BOUND, () -> "its key goes", () -> range("e/a2").getKvsCount() == 0);
     }
 
-    /** He would lead without knowing, and nobody else could for as long as he keeps his lease. */
+    /** The candidate would lead without knowing it, and block all others for as long as its lease lives. */
     @Test
-    void itIsNotTheTurnOfWhoHasGoneAwayMeanwhile() {
+    void canceledCandidateDoesNotWin() {
         LockWaiter turn = new LockWaiter(LocalClient.ofCaller(member.channel()), copyFromUtf8("e"));
         turn.cancel();
 
@@ -163,7 +163,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void whatIsMissingIsSaid() {
+    void missingLeaderOrLeaseIsReported() {
         assertThatThrownBy(() -> election.leader(named("e")))
                 .hasMessage("UNKNOWN: " + EtcdError.ELECTION_NO_LEADER.text());
         assertThatThrownBy(() -> election.proclaim(ProclaimRequest.getDefaultInstance()))
@@ -195,7 +195,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void observerOfTheEldestOfSeveralIsToldOfItFirst() throws Exception {
+    void observerReceivesTheOldestCandidateFirst() throws Exception {
         var unused = election.campaign(candidate("e", 0xa2, "eldest"));
         ListenableFuture<CampaignResponse> waiting = waiting(candidate("e", 0xa1, "younger"));
 
@@ -207,7 +207,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void compactionBehindTheObserverDoesNotDisturbIt() throws Exception {
+    void compactionDoesNotDisturbAnObserver() throws Exception {
         LeaderKey leader = election.campaign(candidate("e", 0xa1, "1")).getLeader();
         Observer observer = new Observer("e");
         observer.expect("e/a1", "1", 2);
@@ -224,7 +224,7 @@ class ElectionServiceTest {
         observer.cancel();
     }
 
-    /** What is not taken stays in the store: an observer that does not read costs no memory, and misses nothing. */
+    /** Unread events stay in the store, so a stalled observer uses no memory and misses nothing. */
     @Test
     void observerThatDoesNotReadIsHeldBack() throws Exception {
         LeaderKey leader = election.campaign(candidate("e", 0xa1, "1")).getLeader();
@@ -248,7 +248,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void observerEndsWithTheServerThatServesIt() throws Exception {
+    void observeStreamClosesWhenTheServerStops() throws Exception {
         var unused = election.campaign(candidate("e", 0xa1, "1"));
         Observer observer = new Observer("e");
         observer.expect("e/a1", "1", 2);
@@ -259,7 +259,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void deletedKeyOfTheLeaderIsTheEndOfItsLeadership() throws Exception {
+    void deletingTheLeaderKeyEndsItsLeadership() throws Exception {
         var unused = election.campaign(candidate("e", 0xa1, "1"));
         ListenableFuture<CampaignResponse> next = waiting(candidate("e", 0xa2, "2"));
 

@@ -105,7 +105,7 @@ class LockServiceTest {
         unlock(holder);
         LockResponse won = second.get(10, TimeUnit.SECONDS);
         assertThat(won.getKey()).isEqualTo(copyFromUtf8("l/a2"));
-        // The revision at which it was seen that nobody is before it: that of the delete.
+        // The waiter saw that it had no predecessor at the revision of the delete.
         assertThat(won.getHeader().getRevision()).isEqualTo(5);
         assertThat(third.isDone()).isFalse();
 
@@ -114,7 +114,7 @@ class LockServiceTest {
     }
 
     @Test
-    void endOfTheHoldersLeaseLetsTheNextIn() throws Exception {
+    void nextWaiterGetsTheLockWhenTheHoldersLeaseEnds() throws Exception {
         lock.lock(request("l", 0xa1));
         ListenableFuture<LockResponse> next = waiting("l", 0xa2);
 
@@ -152,7 +152,7 @@ class LockServiceTest {
     }
 
     @Test
-    void waiterWhoseKeyIsDeletedIsTold() throws Exception {
+    void waiterWhoseKeyIsDeletedGetsAnError() throws Exception {
         ByteString holder = lock.lock(request("l", 0xa1)).getKey();
         ListenableFuture<LockResponse> robbed = waiting("l", 0xa2);
         unlock(copyFromUtf8("l/a2"));
@@ -181,7 +181,7 @@ class LockServiceTest {
                 .isEqualTo(1);
     }
 
-    /** In the queue, and not at its head. */
+    /** Starts a lock request that is queued after another one. */
     private ListenableFuture<LockResponse> waiting(String name, long lease) {
         ListenableFuture<LockResponse> waiting =
                 LockGrpc.newFutureStub(member.channel()).lock(request(name, lease));

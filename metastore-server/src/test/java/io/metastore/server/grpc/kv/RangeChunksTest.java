@@ -44,7 +44,7 @@ class RangeChunksTest {
         return new RangeChunks(state.store(), RangeQuery.fromRequest(request.build()), targetBytes);
     }
 
-    /** The number of keys in each part. */
+    /** Returns the number of keys in each chunk. */
     private static List<Integer> read(RangeChunks range) throws Exception {
         List<Integer> keys = new ArrayList<>();
         while (!range.isComplete()) {
@@ -54,21 +54,21 @@ class RangeChunksTest {
     }
 
     @Test
-    void partsGrowTowardsTheirSize() throws Exception {
+    void chunksGrowTowardsTheTargetSize() throws Exception {
         put(100, 100);
 
         assertThat(read(all(RangeRequest.newBuilder(), 5_000))).containsExactly(10, 20, 40, 30);
     }
 
     @Test
-    void partsShrinkTowardsTheirSize() throws Exception {
+    void chunksShrinkTowardsTheTargetSize() throws Exception {
         put(20, 1_000);
 
         assertThat(read(all(RangeRequest.newBuilder(), 2_000))).containsExactly(10, 5, 2, 2, 1);
     }
 
     @Test
-    void aLimitEndsTheRangeBeforeItsEnd() throws Exception {
+    void limitStopsTheRangeEarly() throws Exception {
         put(20, 100);
         RangeChunks range = all(RangeRequest.newBuilder().setLimit(15), 5_000);
 
@@ -78,7 +78,7 @@ class RangeChunksTest {
     }
 
     @Test
-    void whoAsksForTheNumberOfKeysGetsNone() throws Exception {
+    void countOnlyReturnsNoKeys() throws Exception {
         put(20, 100);
         RangeChunks range = all(RangeRequest.newBuilder().setCountOnly(true), 5_000);
 

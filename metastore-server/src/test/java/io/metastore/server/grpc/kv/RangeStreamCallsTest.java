@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Streams whose first part is of some 80,000 bytes, and the next of 40,000. */
+/** Tests streams with a first chunk of about 80,000 bytes and a second of 40,000. */
 class RangeStreamCallsTest {
     private static final int KEYS = 15;
     private static final int VALUE_BYTES = 8_000;
@@ -176,7 +176,7 @@ class RangeStreamCallsTest {
     }
 
     @Test
-    void aPartIsReadWhileTheOneBeforeItIsOnItsWay() {
+    void nextChunkIsReadWhileThePreviousIsInFlight() {
         Call call = new Call(Client.DOES_NOT_READ);
 
         var unread = ask(callsWithPartsOf(100_000), call, new Metadata());
@@ -205,9 +205,9 @@ class RangeStreamCallsTest {
         assertThat(budget.held()).isZero();
     }
 
-    /** The member cannot do without the thread that reads. */
+    /** The read thread must survive, because the member depends on it. */
     @Test
-    void aPartThatFindsNoMemoryEndsItsStreamAlone() {
+    void outOfMemoryForAChunkFailsOnlyItsStream() {
         Call call = new Call(Client.FINDS_MEMORY_FULL);
 
         ask(call).onComplete();

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads of the user root, which are done when the test says so. */
+/** Tests reads by the root user. The test controls when they run. */
 @Timeout(20)
 class ReadCallsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
@@ -165,7 +165,7 @@ class ReadCallsTest {
         }
     }
 
-    /** What was read may be what its reader may no longer see. */
+    /** The user may have lost permission for the data that was read. */
     @Test
     void aReadIsRefusedIfUsersOrRolesHaveChangedMeanwhile() {
         change(new AuthChange.AddUser(AuthUserAddRequest.newBuilder()

@@ -45,7 +45,7 @@ class UnaryCallsTest {
             new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
             null);
 
-    /** A call whose client reads nothing until its end is told. */
+    /** A call whose response stays unread until the test signals completion. */
     private static final class Call extends ServerCall<Request<RangeRequest>, EncodedResponse> {
         private final List<Status> ends = new ArrayList<>();
         private boolean findsMemoryFull;
@@ -93,9 +93,9 @@ class UnaryCallsTest {
         return listener;
     }
 
-    /** Thousands of gets whose client does not read are too much, too, though each is small. */
+    /** Thousands of small unread responses can exhaust memory too. */
     @Test
-    void whatManyAnswersHoldUntilTheyAreReadIsBounded() {
+    void memoryOfUnreadResponsesIsBounded() {
         Call first = new Call();
         Call second = new Call();
         Call third = new Call();
@@ -112,9 +112,9 @@ class UnaryCallsTest {
         next.onComplete();
     }
 
-    /** The thread that answers may be one that the member cannot do without. */
+    /** The responding thread must survive, because the member may depend on it. */
     @Test
-    void anAnswerThatFindsNoMemoryEndsItsCallAlone() {
+    void outOfMemoryForAResponseFailsOnlyItsCall() {
         Call call = new Call();
         call.findsMemoryFull = true;
 
@@ -123,9 +123,9 @@ class UnaryCallsTest {
         assertThat(call.ends).containsExactly(Status.CANCELLED);
     }
 
-    /** Clients take a write to another member for the one refusal, and not for the other. */
+    /** Clients retry a write on another member for only one of the two errors. */
     @Test
-    void aLearnerWithoutALeaderSaysThatItIsALearner() {
+    void learnerWithoutALeaderReturnsTheLearnerError() {
         Metadata needsLeader = new Metadata();
         needsLeader.put(CallChecks.HAS_LEADER, "true");
         leaderKnown = false;

@@ -171,7 +171,7 @@ class LeaseServiceTest {
                 .build()));
     }
 
-    /** Whoever calls is {@link #user} from here on: root, or alice, who has no role. */
+    /** Enables auth. Later calls run as {@link #user}: root, or alice, who has no role. */
     private void enableAuth() {
         for (String name : List.of("root", "alice")) {
             change(new AuthChange.AddUser(AuthUserAddRequest.newBuilder()
@@ -217,13 +217,13 @@ class LeaseServiceTest {
 
     @ParameterizedTest
     @CsvSource({"100, 1000, 2", "10, 100, 1", "100, 500, 1", "100, 1400, 3", "100, 1399, 2", "1000, 5000, 7"})
-    void theShortestTtlIsHalfAnElectionLongerThanOne(long heartbeatMillis, long electionMillis, long seconds) {
+    void minimumTtlIsOneAndAHalfElectionTimeouts(long heartbeatMillis, long electionMillis, long seconds) {
         assertThat(LeaseService.minTtlSeconds(Duration.ofMillis(heartbeatMillis), Duration.ofMillis(electionMillis)))
                 .isEqualTo(seconds);
     }
 
     @Test
-    void anIdThatNobodyAskedForIsPositiveAndFree() {
+    void generatedIdIsPositiveAndUnused() {
         grant(5, 60);
         randomIds.addAll(List.of(5L, Long.MIN_VALUE | 5, 0L, -3L));
 
@@ -232,7 +232,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void refusalsAreEtcds() {
+    void errorsMatchEtcd() {
         grant(5, 60);
 
         assertRefused(EtcdError.LEASE_EXIST, () -> grant(5, 60));
@@ -247,7 +247,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void whoAsksForALeaseMattersWhereThereIsRoomForOne() {
+    void grantChecksSpaceBeforeAuth() {
         enableAuth();
         long agreed = state.appliedIndex();
         user = null;
@@ -326,7 +326,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void timeToLiveTellsWhatIsLeftAndWhichKeys() {
+    void timeToLiveReturnsRemainingTtlAndKeys() {
         grant(5, 60);
         put("b", 5);
         put("a", 5);
@@ -361,7 +361,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void keysOfALeaseAreNotToldIfUsersOrRolesHaveChangedMeanwhile() {
+    void leaseKeysAreWithheldAfterAConcurrentAuthChange() {
         grant(5, 60);
         enableAuth();
         Deque<Runnable> waiting = new ArrayDeque<>();
@@ -371,18 +371,18 @@ class LeaseServiceTest {
                         .setID(5)
                         .setKeys(true)
                         .build());
-        waiting.remove().run(); // may alice see them?
+        waiting.remove().run(); // checks alice's permission
 
         AuthChange role = new AuthChange.AddRole(
                 AuthRoleAddRequest.newBuilder().setName("r").build());
         submit(new Command.Asked(Caller.MEMBER, new Command.ChangeAuth(role)));
-        waiting.remove().run(); // which are they?
+        waiting.remove().run(); // reads the keys
 
         assertThatThrownBy(answer::get).hasMessageContaining(EtcdError.AUTH_OLD_REVISION.text());
     }
 
     @Test
-    void leasesAreListedByWhatIsLeftOfThem() {
+    void leasesAreSortedByRemainingTtl() {
         grant(1, 100);
         grant(2, 50);
 
@@ -428,7 +428,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void eachRequestIsAnsweredInItsTurn() {
+    void responsesFollowRequestOrder() {
         grant(5, 60);
         StreamObserver<LeaseKeepAliveRequest> stream = keepAlive();
         stream.onNext(keepAlive(5));
@@ -442,7 +442,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void aLateRequestWaitsForTheEndAndThoseBehindItWait() {
+    void lateRenewalWaitsForRevocationAndDelaysLaterResponses() {
         grant(5, 60);
         grant(6, 600);
         put("a", 5);
@@ -478,7 +478,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void whatReadersHaveNoRoomForIsRefusedAsTooMuch() {
+    void fullReadQueueRejectsWithTooManyRequests() {
         grant(5, 60);
         LeaseTimeToLiveRequest withKeys =
                 LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build();
@@ -522,7 +522,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void whoGoesAwayWhileWaitingIsForgotten() {
+    void clientThatCancelsWhileWaitingIsForgotten() {
         grant(5, 60);
         time.addAndGet(Duration.ofSeconds(60).toNanos());
         StreamObserver<LeaseKeepAliveRequest> stream = keepAlive();

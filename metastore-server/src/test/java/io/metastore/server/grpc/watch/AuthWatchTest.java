@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a watch may see: asked when it is created, and again whenever users or roles change. */
+/** Tests watch permissions, which are checked at creation and whenever users or roles change. */
 @Timeout(60)
 @Tag("member")
 class AuthWatchTest {
@@ -53,7 +53,7 @@ class AuthWatchTest {
     }
 
     @Test
-    void whoIsNobodyIsToldSo() throws Exception {
+    void missingOrInvalidTokenIsRejectedWithTheReason() throws Exception {
         users.enable();
         WatchCall anonymous = WatchCall.open(users.anonymous());
         expectRefused(create(anonymous, "a", "b"), WatchCancelReason.USER_EMPTY);
@@ -64,7 +64,7 @@ class AuthWatchTest {
     }
 
     @Test
-    void watchEndsWithThePermissionItNeedsAndOthersGoOn() throws Exception {
+    void revokedPermissionCancelsOnlyAffectedWatches() throws Exception {
         users.enable();
         WatchCall alice = WatchCall.open(users.alice());
         long lost = create(alice, "r", "s").getWatchId();
@@ -96,7 +96,7 @@ class AuthWatchTest {
     }
 
     @Test
-    void watchEndsWithItsUser() throws Exception {
+    void deletingAUserCancelsItsWatch() throws Exception {
         users.enable();
         WatchCall alice = WatchCall.open(users.alice());
         long watch = create(alice, "a", "b").getWatchId();
@@ -128,9 +128,9 @@ class AuthWatchTest {
         alice.cancel();
     }
 
-    /** Go's client says nothing of a watch that the server ends; a stream that breaks it opens anew, with a token. */
+    /** The Go client is silent about a watch that the server cancels, but it reopens a broken stream with a token. */
     @Test
-    void streamFromBeforeAuthWasOnEndsSoThatItsClientLogsIn() throws Exception {
+    void enablingAuthClosesExistingStreamsSoClientsLogIn() throws Exception {
         WatchCall anonymous = WatchCall.open(users.anonymous());
         create(anonymous, "a", "b");
 
@@ -141,7 +141,7 @@ class AuthWatchTest {
     }
 
     @Test
-    void negativeStartComesBeforeThePermission() throws Exception {
+    void negativeStartRevisionIsCheckedBeforePermission() throws Exception {
         users.enable();
         WatchCall alice = WatchCall.open(users.alice());
         alice.create(WatchCreateRequest.newBuilder().setKey(copyFromUtf8("z")).setStartRevision(-1));

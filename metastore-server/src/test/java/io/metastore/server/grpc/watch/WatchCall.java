@@ -36,7 +36,7 @@ public final class WatchCall implements ClientResponseObserver<WatchRequest, Wat
         return call;
     }
 
-    /** Reads what is asked for by {@link #read} only. */
+    /** Opens a call that receives only the responses requested with {@link #read}. */
     static WatchCall openWithoutReading(Channel channel) {
         WatchCall call = new WatchCall(false);
         WatchGrpc.newStub(channel).watch(call);

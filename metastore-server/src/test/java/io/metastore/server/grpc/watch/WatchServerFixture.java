@@ -113,7 +113,7 @@ final class WatchServerFixture implements AutoCloseable {
         return channel;
     }
 
-    /** Writes one revision and tells the hub. */
+    /** Writes one revision and notifies the hub. */
     synchronized long put(String key, String value) {
         return commit(txn -> txn.put(Key.of(key), ByteString.copyFromUtf8(value), 0));
     }

@@ -90,7 +90,7 @@ class WatchServiceTest {
 
     @ParameterizedTest(name = "over the network: {0}")
     @ValueSource(booleans = {false, true})
-    void everyEventArrivesOnceWhileWritesGoOn(boolean overNetwork) throws Exception {
+    void everyEventArrivesOnceDuringConcurrentWrites(boolean overNetwork) throws Exception {
         server();
         List<WatchCall> calls = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -150,7 +150,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void cancelAndProgressAreAnswered() throws Exception {
+    void cancelAndProgressRequestsGetResponses() throws Exception {
         WatchCall call = WatchCall.open(server().channel(true));
         call.create("a");
         call.create("b");
@@ -170,7 +170,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void largeRevisionsAreSplitForThoseWhoAsk() throws Exception {
+    void largeRevisionsAreFragmentedOnRequest() throws Exception {
         server = new WatchServerFixture(WatchAccess.OPEN, Duration.ofMinutes(10), 300);
         for (int i = 0; i < 10; i++) {
             server.put("a" + i, "v".repeat(100));
@@ -201,7 +201,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void quietWatchesAreToldTheRevisionPeriodically() throws Exception {
+    void idleWatchesGetPeriodicProgressNotifications() throws Exception {
         server = new WatchServerFixture(WatchAccess.OPEN, Duration.ofMillis(100), 2 << 20);
         WatchCall call = WatchCall.open(server.channel(true));
         call.create(everything().setProgressNotify(true));
@@ -301,7 +301,7 @@ class WatchServiceTest {
         eventually(() -> server.hub.streams() == 0);
     }
 
-    /** There is memory outside the heap for one response of each call. */
+    /** Simulates direct memory that suffices for only one response per call. */
     private static final class FullAfterOne implements ServerInterceptor {
         @Override
         public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -322,9 +322,9 @@ class WatchServiceTest {
         }
     }
 
-    /** Who hands out events does so for all watches: an error there would be the end of the member. */
+    /** The dispatcher serves all watches, so an error there would crash the member. */
     @Test
-    void aWatchWhoseEventsFindNoMemoryEndsAlone() throws Exception {
+    void outOfMemoryForEventsFailsOnlyTheirWatch() throws Exception {
         server();
         Server full = InProcessServerBuilder.forName("full-after-one")
                 .directExecutor()
@@ -351,7 +351,7 @@ class WatchServiceTest {
 
     @ParameterizedTest(name = "over the network: {0}")
     @ValueSource(booleans = {false, true})
-    void aReaderThatStopsIsBoundedAndCompleteWhenItReadsAgain(boolean overNetwork) throws Exception {
+    void stalledReaderUsesBoundedMemoryAndMissesNothing(boolean overNetwork) throws Exception {
         WatchCall slow = WatchCall.openWithoutReading(server().channel(overNetwork));
         slow.create(everything());
         WatchCall healthy = WatchCall.open(server.channel(overNetwork));
@@ -385,7 +385,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aClientThatReadsNoAnswersIsNotReadEither() throws Exception {
+    void serverStopsReadingFromAClientThatReadsNoResponses() throws Exception {
         WatchCall rude = WatchCall.openWithoutReading(server().channel(true));
         for (int i = 0; i < 9_000; i++) {
             rude.create("a");

@@ -15,12 +15,12 @@ class RepeatedHeaderTest {
     }
 
     @Test
-    void isEncodedOnceForResponsesThatTellTheSame() {
+    void identicalHeadersAreEncodedOnce() {
         assertThat(header.field(5)).isSameAs(header.field(5));
     }
 
     @Test
-    void tellsEachNewRevisionAndTerm() throws Exception {
+    void reflectsEachNewRevisionAndTerm() throws Exception {
         assertThatItTells(0);
         assertThatItTells(5);
         assertThatItTells(6);

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Over the loopback device, to a client that is gRPC's own. */
+/** Tests response batching with a grpc-java client over loopback. */
 @Timeout(60)
 @Tag("member")
 class ResponseBatchTest {
@@ -67,7 +67,7 @@ class ResponseBatchTest {
         }
     };
 
-    /** What a client got, and in how many sends. */
+    /** The messages that a client received, and the number of sends. */
     private record Exchange(List<ByteString> received, int sends) {}
 
     private static <R> MethodDescriptor<ByteString, R> method(MethodDescriptor.Marshaller<R> replies) {
@@ -131,7 +131,7 @@ class ResponseBatchTest {
         };
     }
 
-    /** No two alike. */
+    /** Returns distinct messages of the given sizes. */
     private static List<ByteString> messages(List<Integer> sizes) {
         List<ByteString> messages = new ArrayList<>();
         for (int size : sizes) {
@@ -171,16 +171,18 @@ class ResponseBatchTest {
         assertThat(exchange(messages, "identity").received).isEqualTo(messages);
     }
 
-    /** If not, this version of gRPC does something else with its buffers: {@link ResponseBatch} says what is expected. */
+    /**
+     * A failure means that this gRPC version uses its buffers differently from what {@link ResponseBatch} documents.
+     */
     @Test
-    void smallMessagesLeaveByTheFrame() throws Exception {
+    void smallMessagesAreBatchedIntoFrames() throws Exception {
         int perFrame = ResponseBatch.MAX_BYTES / (ResponseBatch.PREFIX_BYTES + 115);
 
         assertThat(exchange(messages(Collections.nCopies(10 * perFrame, 115)), "identity").sends)
                 .isEqualTo(10);
     }
 
-    /** Also where gRPC asks for as large a buffer as it would without compression. */
+    /** This holds even if gRPC requests the same buffer size as without compression. */
     @Test
     void compressedMessagesAreSentOneByOne() throws Exception {
         List<ByteString> messages = messages(List.of(4_091, 10, 0, 300, 4_091, 5_000));

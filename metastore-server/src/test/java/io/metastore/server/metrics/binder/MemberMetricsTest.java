@@ -7,11 +7,11 @@ import io.metastore.server.metrics.Metrics;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** What is counted without a cluster to see it in. */
+/** Tests member metrics without a running cluster. */
 class MemberMetricsTest {
-    /** As in etcd, so that the alert on many changes tells of a leader that is lost again and again. */
+    /** As in etcd, so that the alert on frequent leader changes fires if the same leader is lost repeatedly. */
     @Test
-    void aLeaderThatIsElectedAgainIsAChange() {
+    void reelectionCountsAsALeaderChange() {
         Metrics metrics = new Metrics();
         Consumer<Leadership> changes = MemberMetrics.leaderChanges(metrics);
 

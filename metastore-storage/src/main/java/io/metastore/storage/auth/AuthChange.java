@@ -248,7 +248,7 @@ public sealed interface AuthChange {
                     || Key.of(permission.getKey()).compareTo(Key.of(end)) < 0;
         }
 
-        /** The bytes of a request may be part of a whole log entry, which would stay in memory with the role. */
+        /** Copies the bytes, which may alias a log entry that the role would otherwise keep in memory. */
         private static Permission copyOf(Permission permission) {
             return permission.toBuilder()
                     .setKey(ByteString.copyFrom(permission.getKey().toByteArray()))
@@ -256,7 +256,7 @@ public sealed interface AuthChange {
                     .build();
         }
 
-        /** Only the first permission with the key is looked at for one to replace, as in etcd. */
+        /** As in etcd, a grant can replace only the first permission with the same key. */
         private static List<Permission> with(Permission granted, List<Permission> permissions) {
             List<Permission> all = new ArrayList<>(permissions);
             int at = 0;
@@ -298,7 +298,7 @@ public sealed interface AuthChange {
         }
     }
 
-    /** The hash that the request carries in base64, padded; null if that is none. */
+    /** Decodes the request's password hash from padded base64; null if it is malformed. */
     private static @Nullable ByteString hashOf(String base64) {
         if (base64.length() % 4 != 0) {
             return null;

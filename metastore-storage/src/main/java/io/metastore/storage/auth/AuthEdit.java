@@ -48,7 +48,7 @@ final class AuthEdit {
         nextRevision();
     }
 
-    /** The users that had it no longer have it. */
+    /** Deletes the role and revokes it from all users. */
     void deleteRole(String name) {
         roles.put(name, null);
         for (User user : before.users().values()) {
@@ -68,7 +68,7 @@ final class AuthEdit {
                 .build();
     }
 
-    /** Enabling is no change of what anybody may do, as etcd counts. */
+    /** As in etcd, enabling auth does not advance the auth revision. */
     void enable() {
         enabled = true;
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * everything is allowed.
  */
 public final class AuthState {
-    /** Of a member on which nobody has set up anything. */
+    /** The state before any auth change. */
     static final AuthState INITIAL =
             new AuthState(false, 1, Collections.emptySortedMap(), Collections.emptySortedMap());
 
@@ -36,12 +36,12 @@ public final class AuthState {
     private final long revision;
     private final SortedMap<String, User> users;
     private final SortedMap<String, Role> roles;
-    // Merged when first asked for: most users ask for nothing between two changes.
+    // Merged on first use, because most users send no request between two auth changes.
     private final Map<String, Rights> rights = new ConcurrentHashMap<>();
     private final Map<List<String>, Rights> rightsByRoles = new ConcurrentHashMap<>();
     private final AtomicLong mergedBytes = new AtomicLong();
 
-    /** What one user may do. */
+    /** The effective permissions of one user. */
     private record Rights(boolean root, Permissions permissions) {
 
         boolean allow(KeyRange range, boolean write) {

@@ -33,7 +33,7 @@ public final class AuthStore {
     private final EngineReader engine;
     private final List<AuthListener> listeners = new CopyOnWriteArrayList<>();
 
-    // Owned by the apply thread: with what the open batch has changed.
+    // Confined to the apply thread. Includes the open batch.
     private AuthState now = AuthState.INITIAL;
 
     // Written by the apply thread, read by all.

@@ -31,7 +31,7 @@ final class KeySet {
         }
     }
 
-    /** The two as one, if there is no gap between them; the second does not start before the first. */
+    /** Merges two ranges, or returns null if a gap separates them. The second must not start before the first. */
     private static @Nullable KeyRange joined(KeyRange first, KeyRange second) {
         Key firstEnd = first.end();
         Key secondEnd = second.end();
@@ -49,7 +49,7 @@ final class KeySet {
         return List.copyOf(byStart.values());
     }
 
-    /** Whether all of the range is in the set. Of a range without keys, its start must be. */
+    /** Whether the set covers the whole range. For an empty range, it must contain the start key. */
     boolean contains(KeyRange range) {
         Map.Entry<Key, KeyRange> candidate = byStart.floorEntry(range.start());
         if (candidate == null || !candidate.getValue().contains(range.start())) {

@@ -7,7 +7,7 @@ import java.util.Comparator;
  * User and role names, ordered by their UTF-8 bytes as in etcd.
  */
 final class Names {
-    /** The user and the role that cannot be done without, and the only role that may administer. */
+    /** The user and role that auth requires. Only this role grants admin access. */
     static final String ROOT = "root";
 
     static final Comparator<String> ORDER =

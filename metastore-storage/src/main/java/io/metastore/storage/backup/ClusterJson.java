@@ -26,12 +26,12 @@ final class ClusterJson {
         return json.append('}').toString();
     }
 
-    /** A downgrade that is under way (etcd: version/downgrade.go, DowngradeInfo). */
+    /** Encodes an enabled downgrade (etcd: version/downgrade.go, DowngradeInfo). */
     static String downgrade(String target) {
         return "{\"target-version\":" + text(target) + ",\"enabled\":true}";
     }
 
-    /** Who votes and who learns. */
+    /** Encodes the IDs of the voters and learners. */
     static String configuration(List<Member> members) {
         StringBuilder json = new StringBuilder("{\"voters\":").append(ids(members, false));
         if (members.stream().anyMatch(Member::learner)) {

@@ -18,7 +18,7 @@ final class EtcdSchema {
 
     /** Id (8) to leasepb.Lease. */
     static final String LEASE = "lease";
-    /** AlarmMember to nothing. */
+    /** Keyed by AlarmMember, with empty values. */
     static final String ALARM = "alarm";
 
     static final String CLUSTER = "cluster";

@@ -61,7 +61,7 @@ final class LeaseEntries implements BoltEntries {
         if (cursor != null) {
             cursor.close();
             cursor = null;
-            // Ids have one length, so the next is above this one with a byte more.
+            // IDs have a fixed length, so appending a zero byte gives a lower bound for the next ID.
             from = key.length == 0 ? null : Arrays.copyOf(key, key.length + 1);
         }
     }

@@ -116,7 +116,7 @@ public final class Restore {
         return ByteBuffer.wrap(key).getLong();
     }
 
-    /** Keeps the keys of each lease as the history goes on. */
+    /** Updates lease attachments while the history is imported. */
     private final class Attachments implements HistoryImport.LeaseListener {
         @Override
         public void moved(EngineBatch of, Key key, long fromLease, long toLease) {
@@ -134,7 +134,7 @@ public final class Restore {
         }
     }
 
-    /** Buckets and their entries as they come; those of other buckets are of no use here. */
+    /** Imports entries in file order, and skips the buckets that a restore does not need. */
     private final class Entries implements BoltVisitor {
         private static final int PROGRESS_STEP = 1 << 20;
 

@@ -19,7 +19,7 @@ final class TableEntries implements BoltEntries {
         this.rest = table.entrySet().iterator();
     }
 
-    /** A table in the order of a bucket. */
+    /** Creates a table that sorts its keys like a bucket. */
     static SortedMap<byte[], byte[]> newTable() {
         return new TreeMap<>(Arrays::compareUnsigned);
     }

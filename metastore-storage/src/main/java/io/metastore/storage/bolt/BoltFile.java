@@ -64,12 +64,12 @@ public final class BoltFile implements AutoCloseable {
         new TreeWalk(this).walk(meta.rootPage(), visitor);
     }
 
-    /** The pages that there are, metas included. */
+    /** The number of pages, including meta pages. */
     int pages() {
         return (int) meta.pages();
     }
 
-    /** A branch or leaf page with those that follow as part of it. */
+    /** Reads a branch or leaf page with its overflow pages. */
     BoltPage page(long id, BitSet seen) throws IOException {
         byte[] first = read(id, 1);
         ByteBuffer header = ByteBuffer.wrap(first).order(ByteOrder.LITTLE_ENDIAN);
@@ -120,7 +120,7 @@ public final class BoltFile implements AutoCloseable {
         return buffer.position();
     }
 
-    /** The first meta tells how large pages are, and with that where the second is; without it all sizes are tried. */
+    /** The page size in the first meta page locates the second. If the first is corrupt, all sizes are tried. */
     private static BoltMeta newestMeta(FileChannel channel) throws IOException {
         BoltException wrong;
         BoltMeta first = null;
@@ -138,7 +138,7 @@ public final class BoltFile implements AutoCloseable {
                     return first == null || second.txid() > first.txid() ? second : first;
                 }
             } catch (BoltException damagedToo) {
-                // the other one counts, or there is none
+                // Fall back to another meta page, if any is valid.
             }
         }
         if (first == null && wrong != null) {

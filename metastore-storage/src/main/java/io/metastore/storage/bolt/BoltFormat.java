@@ -35,9 +35,9 @@ final class BoltFormat {
 
     /** Pages 0 and 1 are metas. */
     static final int META_PAGES = 2;
-    /** In the place of the freelist's page: the freelist is not stored, and is found by looking for what nobody refers to. */
+    /** The freelist page ID of a file that stores no freelist. Its free pages are the unreferenced ones. */
     static final long NO_FREELIST = -1;
-    /** A count that says that the freelist's true count is its first number. */
+    /** Marks a freelist whose real count is stored as its first element. */
     static final int COUNT_FOLLOWS = 0xffff;
 
     private BoltFormat() {}

@@ -12,7 +12,7 @@ record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, lon
     private static final int MOST_PAGE_BYTES = 64 << 10;
 
     /**
-     * Reads the content of a meta page. The texts are bbolt's (bbolt: errors/errors.go), which operators know.
+     * Parses a meta page. Error messages match bbolt's (bbolt: errors/errors.go), which operators know.
      *
      * @param page a page, header included, or its start
      */
@@ -29,7 +29,7 @@ record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, lon
             throw new BoltException("version mismatch");
         }
         int pageBytes = in.getInt();
-        in.getInt(); // flags, of which there are none
+        in.getInt(); // unused flags
         long rootPage = in.getLong();
         in.getLong(); // the root bucket's sequence
         long freelistPage = in.getLong();

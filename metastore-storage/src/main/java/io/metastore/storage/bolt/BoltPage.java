@@ -15,7 +15,7 @@ final class BoltPage {
     private final int kind;
     private final int count;
 
-    /** @param bytes the whole page with those that follow as part of it; of a bucket kept in its entry, the value from there on */
+    /** @param bytes the page with its overflow pages; for an inline bucket, the value from its inline page on */
     BoltPage(long id, byte[] bytes) throws BoltException {
         this.id = id;
         this.bytes = bytes;
@@ -55,19 +55,19 @@ final class BoltPage {
         return isLeaf() ? slice(at, Integer.BYTES, 0, 2 * Integer.BYTES) : slice(at, 0, 0, Integer.BYTES);
     }
 
-    /** Of a leaf. */
+    /** The value of a leaf element. */
     byte[] value(int index) throws BoltException {
         int at = elementAt(index);
         long keyLength = Integer.toUnsignedLong(numbers.getInt(at + 2 * Integer.BYTES));
         return slice(at, Integer.BYTES, keyLength, 3 * Integer.BYTES);
     }
 
-    /** Of a leaf: whether the value is a bucket. */
+    /** Whether the value of a leaf element is a bucket. */
     boolean isBucket(int index) {
         return (numbers.getInt(elementAt(index)) & BoltFormat.IS_BUCKET) != 0;
     }
 
-    /** Of a branch. */
+    /** The child page ID of a branch element. */
     long child(int index) {
         return numbers.getLong(elementAt(index) + 2 * Integer.BYTES);
     }

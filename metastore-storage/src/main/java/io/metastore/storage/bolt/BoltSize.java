@@ -11,9 +11,9 @@ import java.util.function.Supplier;
  * @param longestKey the length of the longest key
  */
 public record BoltSize(long bytes, int longestKey) {
-    /** Less than one in a hundred is wasted; bbolt makes small pages of a leaf when it first changes it. */
+    /** Keeps padding below 1%. bbolt splits a leaf into small pages when it first modifies it. */
     private static final long LEAST_LEAF_BYTES = 512 << 10;
-    /** So that one page can name them all: fewer than {@link BoltFormat#COUNT_FOLLOWS}. */
+    /** Below {@link BoltFormat#COUNT_FOLLOWS}, so that one branch page can reference all leaves. */
     private static final long MOST_LEAVES = 50_000;
 
     private static final long SPARE_BYTES = BoltFormat.PAGE_BYTES + BoltFormat.HEADER_BYTES;
@@ -34,12 +34,12 @@ public record BoltSize(long bytes, int longestKey) {
         return new BoltSize(bytes, longestKey);
     }
 
-    /** How much a leaf has at least, if it is not the last. */
+    /** The minimum size of every leaf but the last. */
     long leafBytes() {
         return Math.max(LEAST_LEAF_BYTES, bytes / MOST_LEAVES);
     }
 
-    /** How many pages there are to the end of a leaf, not the last, that ends with this byte of the entries. */
+    /** The number of pages up to the end of a non-final leaf that ends at this byte offset of the entries. */
     long pagesUpTo(long entryBytes) {
         return (entryBytes + entryBytes / leafBytes() * SPARE_BYTES) / BoltFormat.PAGE_BYTES;
     }

@@ -85,7 +85,7 @@ public final class BoltStream implements AutoCloseable {
         }
     }
 
-    /** Writes some more, when all that was written is read. */
+    /** Generates more pages. Call it only after all earlier output has been read. */
     private void write() {
         TreeWriter open = tree;
         if (open == null) {
@@ -101,7 +101,7 @@ public final class BoltStream implements AutoCloseable {
         }
     }
 
-    /** That of the next bucket; behind the last one's comes the root of all. */
+    /** Returns the writer of the next bucket's tree, or of the root bucket after the last one. */
     private TreeWriter nextTree() {
         if (roots.size() == buckets.size()) {
             return new TreeWriter(output, rootSize, BoltFormat.IS_BUCKET, new RootEntries(buckets, roots));

@@ -13,7 +13,7 @@ final class OpenPage {
     private byte[] firstKey = {};
     private int count;
 
-    // Of each element: its flags or its child page, and lengths.
+    // Per element: its flags or child page ID, and its key and value lengths.
     private long[] numbers = {};
     private int[] keyLengths = {};
     private int[] valueLengths = {};
@@ -32,12 +32,12 @@ final class OpenPage {
         return firstKey;
     }
 
-    /** Of all elements with their keys and values. */
+    /** The total size of the elements, including their keys and values. */
     long entryBytes() {
         return (long) count * BoltFormat.ELEMENT_BYTES + bodyBytes;
     }
 
-    /** How many pages it takes. */
+    /** The number of file pages needed, including overflow pages. */
     long pages() {
         return BoltSize.pagesOf(BoltFormat.HEADER_BYTES + entryBytes());
     }
@@ -70,7 +70,10 @@ final class OpenPage {
         bodyBytes = end;
     }
 
-    /** Writes it as so many pages, and returns its id. It stays as it is until the output has been read. */
+    /**
+     * Writes this page, padded to {@code pages} file pages, and returns its ID. Do not modify it until the output has
+     * been read.
+     */
     long writeTo(PageOutput output, long pages) {
         if (count >= BoltFormat.COUNT_FOLLOWS) {
             throw new IllegalStateException(String.format(Locale.ROOT, "%d elements are too many for a page", count));

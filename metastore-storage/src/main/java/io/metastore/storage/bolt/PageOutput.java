@@ -18,9 +18,9 @@ final class PageOutput {
     private long nextId;
 
     /**
-     * Adds a page, which takes so many pages of the file, and returns its id.
+     * Queues a page that spans {@code pages} file pages, and returns its ID.
      *
-     * @param content what comes behind the header, and {@code more} behind that
+     * @param content the bytes after the header, followed by {@code more}
      */
     long page(int kind, int count, long pages, ByteBuffer content, ByteBuffer more) {
         long id = nextId;
@@ -53,7 +53,7 @@ final class PageOutput {
         page(BoltFormat.META, 0, 1, meta.flip(), NOTHING);
     }
 
-    /** The page of a freelist that names no page: each one belongs to a page that is used. */
+    /** Queues an empty freelist. No page is free, because spare pages are overflow pages of used ones. */
     void emptyFreelist() {
         page(BoltFormat.FREELIST, 0, 1, NOTHING, NOTHING);
     }
@@ -62,7 +62,7 @@ final class PageOutput {
         return nextId;
     }
 
-    /** Fills the array from {@code offset} on, and returns with how many bytes: less than fit if there are no more. */
+    /** Fills the array from {@code offset} on, unless the queue empties first. Returns the number of bytes copied. */
     int read(byte[] target, int offset) {
         int at = offset;
         while (at < target.length && !parts.isEmpty()) {

@@ -5,13 +5,13 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** The buckets as entries of the root: the name of each, and where its tree begins. */
+/** The entries of the root bucket: each bucket's name and root page ID. */
 final class RootEntries implements BoltEntries {
     private final List<BoltBucket> buckets;
     private final List<Long> roots;
     private int next;
 
-    /** @param roots of the buckets, those that are known */
+    /** @param roots the root page IDs of the buckets written so far */
     RootEntries(List<BoltBucket> buckets, List<Long> roots) {
         this.buckets = buckets;
         this.roots = roots;

@@ -29,12 +29,12 @@ final class TreeWalk {
         walk(page(rootPage), new Bounds(null, null), 0, new Root(visitor));
     }
 
-    /** What is done with the entries of a leaf. */
+    /** Visits the entries of leaf pages. */
     private interface Leaves {
         void entry(BoltPage leaf, int index, byte[] key) throws IOException;
     }
 
-    /** At least the first, below the other; null is open. */
+    /** The key interval {@code [from, to)}, where null is unbounded. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Bounds(byte @Nullable [] from, byte @Nullable [] to) {
         boolean contains(byte[] key) {

@@ -30,7 +30,7 @@ final class TreeWriter implements AutoCloseable {
     }
 
     /**
-     * Writes the next leaf, once all that was written is read; the root with the last.
+     * Writes the next leaf, and the root after the last leaf. All earlier output must have been read.
      *
      * @return the root's page, or 0 if there is more to come
      */
@@ -45,7 +45,7 @@ final class TreeWriter implements AutoCloseable {
             name(write(leaf, firstPage + size.pagesUpTo(writtenBytes)));
             return 0;
         }
-        // What is left of the bucket's pages belongs to its root, which is the first that a change writes anew.
+        // The bucket's spare pages go to its root, which is the first page that a change rewrites.
         long end = firstPage + size.pages();
         if (writtenBytes == 0) {
             return write(leaf, end);

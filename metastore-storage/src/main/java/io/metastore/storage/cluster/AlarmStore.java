@@ -19,7 +19,7 @@ import java.util.TreeSet;
 public final class AlarmStore {
     private static final byte[] NOTHING = {};
 
-    /** One member's alarm of one type; the number also of a type that this release has no name for. */
+    /** One alarm of one member. The type is numeric, because this release may not know it. */
     private record Alarm(int type, long memberId) {
         private static final Comparator<Alarm> ORDER =
                 Comparator.comparingInt(Alarm::type).thenComparing(Alarm::memberId, Long::compareUnsigned);
@@ -46,7 +46,7 @@ public final class AlarmStore {
 
     private final EngineReader engine;
 
-    // Owned by the apply thread: with what the open batch has changed.
+    // Confined to the apply thread. Includes the open batch.
     private final NavigableSet<Alarm> alarms = new TreeSet<>(Alarm.ORDER);
     private boolean changed;
 

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * convertToClusterVersion).
  */
 public record ClusterVersion(long major, long minor) {
-    /** Two numbers, or what go-semver reads: three, of which the rest does not count. */
+    /** Matches major.minor, or a full version as go-semver parses it. Only major and minor are used. */
     private static final Pattern FORMAT = Pattern.compile(
             "([0-9]{1,18})\\.([0-9]{1,18})(?:\\.[0-9]{1,18}(?:-[0-9A-Za-z.-]*)?(?:\\+[0-9A-Za-z.-]*)?)?");
 

@@ -31,7 +31,7 @@ public final class MemberStore {
     private final EngineReader engine;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    // Owned by the apply thread: with what the open batch has changed.
+    // Confined to the apply thread. Includes the open batch.
     private final NavigableMap<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
     private final Set<Long> removed = new HashSet<>();
     private String clusterVersion = "";

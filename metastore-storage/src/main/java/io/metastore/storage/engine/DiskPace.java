@@ -8,7 +8,7 @@ import org.rocksdb.MutableDBOptionsInterface;
 enum DiskPace {
     /** For work that has to keep up with the writes. */
     FULL(2 << 20, 1 << 20, false),
-    /** For a defragmentation, which keeps the disk busy for long and is in no hurry. */
+    /** For defragmentation, which is long-running and not urgent. */
     GENTLE(128 << 10, 256 << 10, true);
 
     private final long readaheadBytes;

@@ -33,7 +33,7 @@ public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobByte
         }
     }
 
-    /** The part of {@code nativeBytes} for values of {@code blobBytes} and more that were lately read. */
+    /** The share of {@code nativeBytes} that caches recently read values of at least {@code blobBytes}. */
     long blobCacheBytes() {
         return (nativeBytes - writeBufferBytes) / 4;
     }

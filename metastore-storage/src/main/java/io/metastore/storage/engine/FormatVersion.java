@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The stored format version, which keeps an older release from misreading newer data.
  */
 final class FormatVersion {
-    /** Since 2 the newest record of a key may be without its value, which is in history then. */
+    /** Since version 2, a key's newest record may omit its value, which is then stored only in history. */
     static final int CURRENT = 2;
 
     private static final byte[] KEY = FormatRecord.key();
@@ -36,7 +36,7 @@ final class FormatVersion {
                     CURRENT));
         }
         if (version < CURRENT) {
-            write(engine); // all that is there can be read, but what follows cannot be by the older release
+            write(engine); // older releases cannot read the records written from now on
         }
     }
 

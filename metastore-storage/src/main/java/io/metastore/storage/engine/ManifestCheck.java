@@ -25,7 +25,7 @@ final class ManifestCheck {
 
     private ManifestCheck() {}
 
-    /** @throws IOException if the manifest that counts has such a record, or cannot be read */
+    /** @throws IOException if the current MANIFEST has a recycled-log record, or cannot be read */
     static void run(Path directory) throws IOException {
         Path current = directory.resolve("CURRENT");
         if (!Files.isRegularFile(current)) {
@@ -45,7 +45,7 @@ final class ManifestCheck {
         }
     }
 
-    /** No record reaches beyond its block. */
+    /** Checks one block. Records never cross a block boundary. */
     private static void check(ByteBuffer block, Path manifest, long start) throws IOException {
         int at = 0;
         while (at + HEADER_BYTES <= block.limit()) {

@@ -48,9 +48,9 @@ final class RocksDatabase implements AutoCloseable {
     private static final long LEAST_SHARD_BYTES = 32 * MEBIBYTE;
     /** RocksDB's own bound. */
     private static final int MAX_SHARD_BITS = 6;
-    /** Of a write buffer, for its filter: ten bits a key where a record takes 64 bytes, and hardly any takes less. */
+    /** The share of a memtable for its Bloom filter: ten bits per key with 64-byte records. Few are smaller. */
     private static final double BUFFER_FILTER_SHARE = 0.02;
-    /** So many deletions among twice as many neighbouring records of a file have it merged into those below. */
+    /** RocksDB compacts a file that has this many deletions in a window of twice as many records. */
     private static final long DENSE_DELETIONS = 8192;
 
     /** RocksDB's default: a compaction moves the live values out of the oldest quarter of the blob files. */
@@ -66,7 +66,7 @@ final class RocksDatabase implements AutoCloseable {
     final ReadOptions reads;
     final ReadOptions uncachedReads;
     final WriteOptions writes;
-    /** Of compactions that somebody asked for; whoever wants to close the database cancels them. */
+    /** The options of manual compactions, used to cancel them before the database closes. */
     final CompactRangeOptions compactions;
 
     private RocksDatabase(Path directory, EngineConfig config) throws RocksDBException {
@@ -93,7 +93,7 @@ final class RocksDatabase implements AutoCloseable {
             reads = own(new ReadOptions());
             uncachedReads = own(new ReadOptions().setFillCache(false));
             writes = own(new WriteOptions().setDisableWAL(true));
-            // A compaction that began without this flag would not look at it later.
+            // Set the flag now: a compaction that starts without it cannot be canceled.
             compactions = own(new CompactRangeOptions().setCanceled(false));
         } catch (RocksDBException | RuntimeException | Error failure) {
             close();
@@ -114,7 +114,7 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    /** Native objects not freed yet, in the whole process: tests want 0 after the last close. */
+    /** The number of unfreed native objects in the process. Tests expect 0 after the last close. */
     static int liveHandles() {
         return LIVE_HANDLES.get();
     }
@@ -205,8 +205,8 @@ final class RocksDatabase implements AutoCloseable {
     }
 
     /**
-     * As a power of two. Write buffers take their share of the cache in pieces that fall on shards by chance; in a small shard they
-     * may leave no room for a table's filter, which is then read and checked anew for each key that is looked for.
+     * Returns log2 of the number of cache shards. Memtables reserve cache space in chunks that land on random shards.
+     * In a small shard they can crowd out a table's filter, which RocksDB then rereads and verifies on every lookup.
      */
     static int shardBits(long cacheBytes) {
         int bits = 0;
@@ -231,8 +231,8 @@ final class RocksDatabase implements AutoCloseable {
                 .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 .setWriteBufferManager(buffers)
                 .setMaxBackgroundJobs(config.backgroundJobs())
-                // That advice keeps the system from reading ahead, and a walk through files that are not in its cache
-                // waits for each read.
+                // Random-access advice disables OS readahead, so a scan of files outside the page cache would block on
+                // every read.
                 .setAdviseRandomOnOpen(false)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setKeepLogFileNum(2)
@@ -247,7 +247,7 @@ final class RocksDatabase implements AutoCloseable {
                 own(familyOptions(textOptions(new Properties()), config, table(cache, 4 * KIBIBYTE)));
         BlockBasedTableConfig filtered =
                 table(cache, 4 * KIBIBYTE).setFilterPolicy(bloom).setWholeKeyFiltering(true);
-        // Who puts a new key looks for it first. Filters spare the search through write buffers, as that through files.
+        // A put of a new key looks it up first. Bloom filters let that lookup skip memtables as well as files.
         ColumnFamilyOptions keys = own(familyOptions(textOptions(new Properties()), config, filtered)
                 .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
                 .setMemtableWholeKeyFiltering(true));
@@ -281,8 +281,8 @@ final class RocksDatabase implements AutoCloseable {
     }
 
     /**
-     * Without it a long value is read from its file, checked and unpacked for each get. RocksDB's Java binding takes this cache
-     * only as text, so it cannot be that of the blocks.
+     * Adds a blob cache. Without it, each get rereads, verifies and decompresses a large value. The Java binding
+     * accepts this cache only as an option string, so it cannot share the block cache.
      */
     private static ColumnFamilyOptions withBlobCache(long bytes) {
         Properties text = new Properties();
@@ -302,8 +302,9 @@ final class RocksDatabase implements AutoCloseable {
     }
 
     /**
-     * A cursor walks over deleted records until their files are merged, and left to the sizes of levels that may be never. RocksDB's
-     * Java binding has this setting only in {@link Options}, so a copy is returned and {@code family} is closed.
+     * Triggers compaction of files with many deletions. Cursors must skip deleted records until their files are
+     * compacted, which level sizes alone may never trigger. The Java binding has this setting only in {@link Options},
+     * so this method returns a copy and closes {@code family}.
      */
     private static ColumnFamilyOptions droppingDeletions(ColumnFamilyOptions family) {
         try (family;

@@ -36,7 +36,7 @@ public final class RocksEngine implements KvEngine {
     private final Path directory;
     private final EngineConfig config;
     private final NativeHandleGuard guard = new NativeHandleGuard();
-    /** Not closed yet. */
+    /** The open snapshots. */
     private final Set<RocksSnapshot> snapshots = ConcurrentHashMap.newKeySet();
 
     private final AtomicReference<@Nullable Consumer<EngineException>> onDamage = new AtomicReference<>();
@@ -180,7 +180,7 @@ public final class RocksEngine implements KvEngine {
     public void checkpoint(Path target) {
         guard.enter();
         try (Checkpoint checkpoint = Checkpoint.create(database.db)) {
-            // Without a log the copy holds what is in files, so everything has to be.
+            // With the WAL disabled, a checkpoint contains only flushed data.
             flushOpen();
             checkpoint.createCheckpoint(NativePath.of(target));
         } catch (RocksDBException failure) {
@@ -224,7 +224,7 @@ public final class RocksEngine implements KvEngine {
             replacement.swapIn();
             database = RocksDatabase.open(directory, config);
         } catch (RuntimeException | Error failure) {
-            // The exclusion never ends: there is no database any more, not even to be closed.
+            // Keep the guard exclusive for good: no database is left to use or to close.
             guard.close();
             throw failure;
         }
@@ -280,7 +280,7 @@ public final class RocksEngine implements KvEngine {
             return;
         }
         if (guard.users() > 0) {
-            // Without any, a restore may just be closing the database.
+            // If the guard has no users, a restore may be closing the database right now.
             database.compactions.setCanceled(true);
         }
         if (!guard.awaitNoUsers(PATIENCE_WITH_USERS)) {
@@ -321,7 +321,7 @@ public final class RocksEngine implements KvEngine {
         snapshots.remove(snapshot);
     }
 
-    /** They may take much longer than anybody waits for the guard. */
+    /** Cancels manual compactions, which can far outlast the timeout for acquiring the guard. */
     private void cancelCompactions() {
         guard.enter();
         try {
@@ -331,7 +331,7 @@ public final class RocksEngine implements KvEngine {
         }
     }
 
-    /** When nobody is inside the guard. */
+    /** Call only while the guard has no users. */
     private void closeDatabase() {
         snapshots.forEach(RocksSnapshot::release);
         snapshots.clear();
@@ -365,7 +365,7 @@ public final class RocksEngine implements KvEngine {
                 String.format(Locale.ROOT, "%s: %s failed: %s", directory, what, failure.getMessage()), failure);
     }
 
-    /** What is to be thrown by a read; told first where it is the disk's fault. */
+    /** Returns the exception for a failed read. On corruption or a disk error, it first notifies the listener. */
     EngineException unread(RocksDBException failure) {
         EngineException thrown = failed("read", failure);
         if (isDamage(failure)) {

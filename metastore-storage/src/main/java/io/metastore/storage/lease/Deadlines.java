@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 final class Deadlines<T> {
     private static final int DEAD_NODES_TOLERATED = 1024;
 
-    /** Timers put to their real place in one go: bounds how long a caller's lock is held. */
+    /** The maximum number of timers requeued per call, which bounds how long the caller holds its lock. */
     private static final int MAX_MOVES = 1000;
 
     private final PriorityQueue<Node<T>> heap =
             new PriorityQueue<>(Comparator.comparingLong((Node<T> node) -> node.at));
     private int living;
 
-    /** A timer; in at most one place of the heap. */
+    /** A timer, which has at most one live node in the heap. */
     static final class Timer<T> {
         private final T owner;
         private long deadline;
@@ -80,8 +80,8 @@ final class Deadlines<T> {
     }
 
     /**
-     * Takes out up to {@code max} timers whose deadline is reached, the earliest first. Bounded also in those it finds moved
-     * back: after that it ends early, and {@link #next} says that there may be more.
+     * Removes up to {@code max} due timers, earliest first. Returns early after requeuing too many extended timers;
+     * {@link #next} then shows that more may be due.
      */
     List<Timer<T>> pollDue(long now, int max) {
         List<Timer<T>> due = new ArrayList<>();
@@ -105,7 +105,10 @@ final class Deadlines<T> {
         return due;
     }
 
-    /** No deadline is earlier than this; {@link Long#MAX_VALUE} if there is none. Exact unless very many were moved back. */
+    /**
+     * A lower bound on the earliest deadline; {@link Long#MAX_VALUE} if there is none. It is exact unless very many
+     * deadlines were extended.
+     */
     long next() {
         int moves = MAX_MOVES;
         for (Node<T> first = heap.peek(); first != null; first = heap.peek()) {

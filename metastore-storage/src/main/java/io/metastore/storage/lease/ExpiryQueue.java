@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * {@code reset} and {@code idsByRemaining}, which visit all leases.
  */
 public final class ExpiryQueue implements LeaseListener {
-    /** A revocation that came to nothing is proposed again after this time. */
+    /** The delay before the leader retries a revocation that was not applied. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** Leases that a new leader would see end together end at most this often: 4,000 in a second. */
+    /** A new leader spaces simultaneous expiries by this interval: at most 4,000 per second. */
     private static final long SPREAD_NANOS = TimeUnit.SECONDS.toNanos(1) / 4000;
 
     private static final long CHECKPOINT_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -59,10 +59,10 @@ public final class ExpiryQueue implements LeaseListener {
         private Lease lease;
         private final Timer<Entry> end = new Timer<>(this);
         private final Timer<Entry> checkpoint = new Timer<>(this);
-        // When the lease's time is over. The timer of an expiring lease is set to its next try instead.
+        // The expiry time. Once the lease is expiring, its timer holds the time of the next revocation attempt instead.
         private long deadline = Long.MAX_VALUE;
         private boolean expiring;
-        // A checkpoint was proposed, and no later renewal has taken it back.
+        // Whether a checkpoint was proposed that no later renewal has cleared.
         private boolean checkpointed;
         private @Nullable CompletableFuture<Boolean> gone;
 
@@ -160,7 +160,7 @@ public final class ExpiryQueue implements LeaseListener {
         List<CompletableFuture<Boolean>> waiting;
         synchronized (lock) {
             if (!primary) {
-                return; // nobody waits; asked twice a second where another member leads, so no walk over all leases
+                return; // no waiters; followers call this twice a second, so avoid scanning all leases
             }
             primary = false;
             waiting = takeWaiting();
@@ -229,7 +229,7 @@ public final class ExpiryQueue implements LeaseListener {
                 if (entry.expiring || left <= CHECKPOINT_NANOS) {
                     continue;
                 }
-                // Rounded up: the log must not know of less time than the client does.
+                // Round up, so that the replicated TTL is never shorter than the client expects.
                 long seconds = (left + TimeUnit.SECONDS.toNanos(1) - 1) / TimeUnit.SECONDS.toNanos(1);
                 due.add(new Checkpoint(entry.lease.id(), Math.min(seconds, entry.lease.ttlSeconds())));
                 entry.checkpointed = true;
@@ -332,7 +332,10 @@ public final class ExpiryQueue implements LeaseListener {
         return waiting;
     }
 
-    /** From 0 on, so that sums with a lease's years do not overflow, wherever nanoTime started. */
+    /**
+     * Nanoseconds since the queue was created, so that adding a TTL of years cannot overflow, whatever the origin of
+     * nanoTime.
+     */
     private long now() {
         return nanoTime.getAsLong() - origin;
     }

@@ -37,7 +37,7 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
         return new Lease(id, ttlSeconds, seconds);
     }
 
-    /** What a new leader counts down from. */
+    /** The TTL from which a new leader starts the countdown. */
     long secondsToCount() {
         return remainingSeconds > 0 ? remainingSeconds : ttlSeconds;
     }

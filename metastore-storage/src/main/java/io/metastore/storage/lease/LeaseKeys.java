@@ -29,7 +29,7 @@ final class LeaseKeys {
     private static final int PAGE_BYTES = 256 << 10;
 
     private final KvEngine engine;
-    // Of the open batch: per lease and key, whether it is attached in the end.
+    // The open batch's changes: for each lease and key, whether the key ends up attached.
     private final Map<Long, Map<Key, Boolean>> changes = new HashMap<>();
 
     LeaseKeys(KvEngine engine) {
@@ -141,7 +141,7 @@ final class LeaseKeys {
         }
     }
 
-    /** The batch is in the engine, or will never be. */
+    /** Called once the batch is written or discarded. */
     void forgetChanges() {
         changes.clear();
     }
@@ -150,7 +150,7 @@ final class LeaseKeys {
         return ByteBuffer.allocate(Long.BYTES).putLong(leaseId).array();
     }
 
-    /** Where the rows of the next id begin; rows are in the order of unsigned ids, the last of which is -1. */
+    /** The start of the next lease's rows. Rows sort by unsigned ID, so -1 is the last. */
     private static byte @Nullable [] endOf(long leaseId) {
         return leaseId == -1 ? null : idBytes(leaseId + 1);
     }

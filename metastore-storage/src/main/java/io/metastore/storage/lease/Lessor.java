@@ -33,7 +33,7 @@ public final class Lessor {
     // Written by the apply thread at publication, read by all.
     private final Map<Long, Lease> leases = new ConcurrentHashMap<>();
 
-    // Owned by the apply thread: what the open batch has changed; empty where it ends a lease.
+    // The open batch's changes, with an empty value for a revoked lease. Confined to the apply thread.
     private final Map<Long, Optional<Lease>> changes = new HashMap<>();
     private final List<Consumer<LeaseListener>> news = new ArrayList<>();
     private final LeaseKeys keys;

@@ -26,9 +26,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class Compactor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
-    /** For what is under way: a slice, or a hash. */
+    /** How long close waits for a running slice or hash. */
     private static final long CLOSE_MILLIS = 30_000;
-    /** Erased records that are worth a flush: the engine drops them from files only, and until then each walk passes over them. */
+    /**
+     * Erasing this many records triggers a flush. The engine drops deleted records only from files, and until then
+     * every scan must skip them.
+     */
     private static final long MANY_ERASED = 20_000;
 
     private final StoreState store;
@@ -101,7 +104,7 @@ public final class Compactor implements AutoCloseable {
         close(CLOSE_MILLIS);
     }
 
-    /** @param patienceMillis for the thread; above 0 */
+    /** @param patienceMillis how long to wait for the thread to exit; must be positive */
     void close(long patienceMillis) {
         Thread running;
         lock.lock();
@@ -125,7 +128,7 @@ public final class Compactor implements AutoCloseable {
         cancelWaiting();
     }
 
-    /** Apply thread, when the mark is published. */
+    /** Queues a job. The apply thread calls this after it publishes the compact revision. */
     void schedule(Job job) {
         lock.lock();
         try {
@@ -137,8 +140,8 @@ public final class Compactor implements AutoCloseable {
     }
 
     /**
-     * Under the store's write lock, when its content was replaced: no job of before may run on it. Who waits for nothing any
-     * more is told by the thread: here, whatever he then waits for would wait for us.
+     * Reloads the jobs after a snapshot restore, so that no old job runs on the new content. The caller holds the
+     * store's write lock, so the compaction thread completes finished futures: their callbacks could deadlock here.
      */
     void resume() {
         lock.lock();
@@ -150,7 +153,7 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /** Does on the calling thread what there is to do: for those who run without the thread. */
+    /** Runs all pending jobs on the calling thread, for callers that do not start the compaction thread. */
     void runAll() {
         tellFinished();
         while (runOne(peek())) {}
@@ -174,7 +177,7 @@ public final class Compactor implements AutoCloseable {
         }
         Erasure erasure = new Erasure(store, job);
         if (!isNext(job)) {
-            return true; // it was about content that has been replaced
+            return true; // a snapshot restore made the job obsolete
         }
         KvHash hash = job.hashed() ? hashBefore(job) : null;
         long start = System.nanoTime();
@@ -202,7 +205,7 @@ public final class Compactor implements AutoCloseable {
         return isDone;
     }
 
-    /** Only speed depends on it, so a disk that is full for a moment must not end compacting. */
+    /** The flush is only an optimization, so a temporarily full disk must not stop compaction. */
     private void flush() {
         try {
             if (store.engine().hasSpaceToFlush()) {
@@ -213,13 +216,13 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /** What the hash needs is there only until the erasing begins. */
+    /** Computes the compaction's hash, which needs the records that are about to be erased. */
     private KvHash hashBefore(Job job) {
         KvHasher hasher = new KvHasher(ReadTxn.begin(store), job.from(), job.to());
         return new KvHash(hasher.hashCompaction(), job.from(), job.to());
     }
 
-    /** Waits between slices; false if the job is off. */
+    /** Waits between slices. Returns false if the job must stop. */
     private boolean pause(Job job) {
         lock.lock();
         try {
@@ -236,7 +239,7 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /** Not "equal": a job about other content may look the same. */
+    /** Compares by identity, because a job from before a snapshot restore may be equal. */
     @SuppressWarnings("ReferenceEquality")
     private boolean isNext(Job job) {
         lock.lock();
@@ -247,7 +250,7 @@ public final class Compactor implements AutoCloseable {
         }
     }
 
-    /** Waits for a job, or for somebody to tell; false at the end. */
+    /** Waits until there is a job to run or a future to complete. Returns false once closed. */
     private boolean awaitWork() {
         lock.lock();
         try {
@@ -286,7 +289,7 @@ public final class Compactor implements AutoCloseable {
         tellFinished();
     }
 
-    /** Tells who waits for nothing any more, without the lock. */
+    /** Completes the futures of finished compactions, outside the lock. */
     private void tellFinished() {
         List<CompletableFuture<Void>> futures;
         lock.lock();
@@ -300,7 +303,7 @@ public final class Compactor implements AutoCloseable {
         futures.forEach(future -> future.complete(null));
     }
 
-    /** Also who comes later would wait for nothing. */
+    /** Cancels pending futures and marks the compactor closed, so that later callers do not wait forever. */
     private void cancelWaiting() {
         Map<Long, CompletableFuture<Void>> left;
         lock.lock();
@@ -319,10 +322,10 @@ public final class Compactor implements AutoCloseable {
         finished = Meta.FINISHED_COMPACTION.read(store.engine(), -1)[0];
         jobs.clear();
         if (scheduled > finished) {
-            // What was begun ends where it was to end: the next begins with the tombstones there.
+            // An interrupted job keeps its target revision, because the next job starts with the tombstones there.
             long[] erasing = Meta.ERASING.read(store.engine(), 0, 0, scheduled);
             long begun = erasing.length < 3 ? scheduled : erasing[2];
-            // What was erased before the stop cannot be hashed any more.
+            // Skip the hash, because records may have been erased before the restart.
             jobs.add(new Job(finished, begun, false));
             if (begun < scheduled) {
                 jobs.add(new Job(begun, scheduled, false));

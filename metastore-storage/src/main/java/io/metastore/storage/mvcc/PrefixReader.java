@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe; may block on disk I/O.
  */
 public final class PrefixReader {
-    /** Blocks looked at for exact counts, and as many again for sizes: together not many more than a million keys. */
+    /** The maximum blocks scanned for exact counts, and again for sizes: about a million keys in total. */
     private static final int MAX_BLOCKS = 4096;
 
     private static final Duration MAX_TIME = Duration.ofSeconds(5);
@@ -75,11 +75,11 @@ public final class PrefixReader {
             }
             tally.unread(blocks.start(block).bytes(), levels[block], blocks.count(block));
         }
-        // A prefix may begin in one such block and end in another; all between them are counted for it.
+        // A prefix can miss keys in two unscanned blocks, its first and last. The blocks between are fully counted.
         return tally.report(blocks.revision(), 2 * missing);
     }
 
-    /** How many prefixes all keys of a block have in common; -1 for blocks that do not lie in the range as a whole. */
+    /** For each block, the number of prefixes that all its keys share; -1 if the block extends beyond the range. */
     private static int[] commonLevels(PrefixQuery query, KeyRange range, BlockCopy blocks) {
         int[] levels = new int[blocks.size()];
         int[] ends = new int[query.depth()];
@@ -99,7 +99,7 @@ public final class PrefixReader {
         return levels;
     }
 
-    /** Is the first end behind the second? Null is behind every key. */
+    /** Whether {@code end} sorts after {@code that}. Null sorts after every key. */
     private static boolean isBehind(@Nullable Key end, @Nullable Key that) {
         return that != null && (end == null || end.compareTo(that) > 0);
     }
@@ -109,7 +109,9 @@ public final class PrefixReader {
         return differs < 0 ? a.length : differs;
     }
 
-    /** Blocks to look at: those with a boundary, if they are not too many; and of each kind every so many. */
+    /**
+     * Selects the blocks to scan: all with a prefix boundary unless there are too many, and an even sample otherwise.
+     */
     private BitSet choose(PrefixQuery query, BlockCopy blocks, int[] levels) {
         int mixed = 0;
         int whole = 0;
@@ -136,7 +138,7 @@ public final class PrefixReader {
             if (levels[block] < query.depth()) {
                 chosen.set(block, mixedSeen++ % everyMixed == 0);
             } else {
-                // The first behind a boundary too: there are no more of them than boundaries.
+                // Also scan the first block after a boundary, which adds at most one block per boundary.
                 chosen.set(block, wholeSeen++ % everyWhole == 0 || (allMixed && behindBoundary));
                 behindBoundary = false;
             }
@@ -159,7 +161,8 @@ public final class PrefixReader {
                         ? !record.tombstone()
                         : txn.versions().isAliveAt(scan.head(), blocks.revision());
                 if (isAlive) {
-                    // Of what has changed since, the version before counts: nearly always the one that is meant.
+                    // For a key changed since the revision, use its previous version, which is nearly always the right
+                    // one.
                     int bytes = record.main() <= blocks.revision() ? record.keyValueBytes() : record.supersededBytes();
                     tally.key(scan.key().bytes(), bytes);
                 }

@@ -12,15 +12,15 @@ import java.util.PriorityQueue;
  * of the finished ones it keeps the largest. Not thread-safe.
  */
 final class PrefixTally {
-    /** A prefix that further keys may have. */
+    /** An open prefix, which later keys may still match. */
     private static final class Node {
         private final byte[] name;
-        /** With those of the prefixes inside. */
+        /** Includes the keys of nested prefixes. */
         private long keys;
 
         private double bytesInside;
         private boolean estimatedInside;
-        // Directly here, in no prefix inside.
+        // Excludes the keys of nested prefixes.
         private long readKeys;
         private long readBytes;
         private long unreadKeys;
@@ -43,13 +43,13 @@ final class PrefixTally {
         Comparator<Prefix> bySize = query.order() == PrefixQuery.Order.KEYS
                 ? Comparator.comparingLong(Prefix::keys)
                 : Comparator.comparingLong(Prefix::bytes);
-        // Of two that are alike the outer one counts as larger: it comes before what lies in it.
+        // On a tie the shallower prefix ranks higher, so that a parent outranks its children.
         this.largest = new PriorityQueue<>(
                 bySize.thenComparing(Comparator.comparingInt(Prefix::depth).reversed()));
         open.add(new Node(query.below().bytes()));
     }
 
-    /** A key that was looked at. */
+    /** Counts a scanned key. */
     void key(byte[] key, long bytes) {
         Node node = enter(key, query.ends(key, ends));
         node.keys++;
@@ -59,14 +59,14 @@ final class PrefixTally {
         readBytes += bytes;
     }
 
-    /** Keys that were not looked at: all begin with the first {@code levels} prefixes of {@code like}. */
+    /** Counts unscanned keys, which all share the first {@code levels} prefixes of {@code like}. */
     void unread(byte[] like, int levels, long count) {
         Node node = enter(like, Math.min(levels, query.ends(like, ends)));
         node.keys += count;
         node.unreadKeys += count;
     }
 
-    /** Ends the counting. */
+    /** Closes all open prefixes and builds the report. */
     PrefixReport report(long revision, long missing) {
         while (open.size() > 1) {
             close();
@@ -77,7 +77,9 @@ final class PrefixTally {
         return new PrefixReport(revision, total, prefixes, missing, readKeys);
     }
 
-    /** The node of the first prefixes of the key, which {@link #ends} are of. */
+    /**
+     * Opens the key's first {@code levels} prefixes and returns the deepest. {@link #ends} must hold their end offsets.
+     */
     private Node enter(byte[] key, int levels) {
         int common = 0;
         while (common < levels && common + 1 < open.size()) {

@@ -20,13 +20,14 @@ final class SpillFile implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SpillFile.class);
     private static final String NAME = "SPILL";
     private static final long MIN_BYTES = 64L << 20;
-    /** Of what is free on the disk. */
+    /** The file uses at most the free disk space divided by this number. */
     private static final int SHARE_OF_FREE = 8;
 
-    /** A read that took longer has waited for the disk, or its thread for a processor. */
+    /** A slower read has waited for the disk or for a CPU. */
     private static final long SLOW_NANOS = 500_000;
 
-    // Threads wait for processors now and then; only where more than one read of so many is slow, it is the disk.
+    // The disk counts as slow only if more than one in this many reads is slow, because threads sometimes wait for a
+    // CPU.
     private static final int POINTS = 64;
     private static final int SLOW_POINTS = 4 * POINTS;
     private static final int MAX_POINTS = 16 * POINTS;
@@ -34,7 +35,7 @@ final class SpillFile implements AutoCloseable {
     private final FileChannel channel;
     private final long capacity;
     private final AtomicLong corruptReads = new AtomicLong();
-    // Up by POINTS for each slow read, down by one for each other. Written without order: a few may be lost.
+    // Rises by POINTS per slow read and falls by one per fast read. Updates are racy, so a few may be lost.
     private volatile int slowness;
     private volatile boolean givenUp;
 
@@ -44,9 +45,9 @@ final class SpillFile implements AutoCloseable {
     }
 
     /**
-     * Makes an empty one of up to {@code maxBytes}, less where the disk has little room. It takes that room as it fills.
+     * Creates an empty file that grows up to {@code maxBytes}, or less if disk space is low.
      *
-     * @return null if there is no room, or the disk refuses
+     * @return null if there is too little space or the file cannot be created
      */
     static @Nullable SpillFile open(Path directory, long maxBytes) {
         try {
@@ -79,7 +80,10 @@ final class SpillFile implements AutoCloseable {
         return slowness >= SLOW_POINTS;
     }
 
-    /** Fills {@code target} from {@code position} on as far as there are bytes, and returns how far; -1 if given up. */
+    /**
+     * Reads into {@code target} from {@code position}, stopping at end of file. Returns how far it filled the array, or
+     * -1 if the file is disabled.
+     */
     int read(byte[] target, int from, int to, long position) {
         if (givenUp) {
             return -1;
@@ -99,7 +103,7 @@ final class SpillFile implements AutoCloseable {
         }
     }
 
-    /** Whether that was written. */
+    /** Returns whether the write succeeded. */
     boolean write(byte[] source, int length, long position) {
         if (givenUp) {
             return false;

@@ -33,7 +33,7 @@ public final class Erasure {
     private long nextSub;
     private long erased;
 
-    // Of the slice under way.
+    // State of the current slice.
     private final List<Key> deadKeys = new ArrayList<>();
     private final List<RecordHeader> tombstones = new ArrayList<>();
     private final List<Integer> stamps = new ArrayList<>();
@@ -49,7 +49,7 @@ public final class Erasure {
         nextSub = position[1];
     }
 
-    /** Erases some more; true when all is done. */
+    /** Erases one slice. Returns true when the job is complete. */
     public boolean slice() {
         batch.clear();
         deadKeys.clear();
@@ -60,10 +60,10 @@ public final class Erasure {
         store.writeLock().lock();
         try {
             if (store.epoch() != epoch) {
-                return true; // the content was replaced, and with it the job
+                return true; // a snapshot restore made the job obsolete
             }
             if (!started) {
-                // Counting must not need the history that goes now.
+                // Persist the key counts, so that recovery does not need the history about to be erased.
                 store.counts().storeAll(batch, store.currentRevision());
                 store.counts().beginMerging();
                 started = true;
@@ -80,7 +80,7 @@ public final class Erasure {
             store.engine().write(batch);
             store.size().publishReleased(released);
         } catch (RuntimeException | Error failure) {
-            store.counts().stopStoring(); // the batch may have had some that nobody else remembers
+            store.counts().stopStoring(); // the failed batch may have held counts that are no longer marked dirty
             throw failure;
         } finally {
             store.writeLock().unlock();
@@ -111,8 +111,8 @@ public final class Erasure {
 
     private void look(HistoryCursor cursor) {
         RecordHeader record = cursor.record();
-        // Up to the former mark this was done by the former compaction. A superseded tombstone goes by its own
-        // revision.
+        // The previous compaction handled records up to its revision. A superseded tombstone is erased when the scan
+        // reaches its own revision.
         if (record.main() > job.from() && record.supersedes() && record.kind() != RecordHeader.Kind.CREATION) {
             History.erase(batch, record.supersededMain(), record.supersededSub());
             released += record.supersededCost();
@@ -132,7 +132,7 @@ public final class Erasure {
         }
     }
 
-    /** Under the write lock: what was a tombstone when we looked may have been put since. */
+    /** Requires the write lock, because a key may have been put again since the scan found its tombstone. */
     private void eraseDeadKeys() {
         for (int i = 0; i < deadKeys.size(); i++) {
             Key key = deadKeys.get(i);

@@ -64,7 +64,7 @@ public final class Hashes {
         }
     }
 
-    /** Those of the newest compactions, the newest first. */
+    /** The cached hashes of recent compactions, newest first. */
     public List<KvHash> kept() {
         lock.lock();
         try {

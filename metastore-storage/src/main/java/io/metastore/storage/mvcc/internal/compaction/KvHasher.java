@@ -51,15 +51,12 @@ public final class KvHasher {
         return hash(liveKeys() > keysPutAgain());
     }
 
-    /**
-     * The hash that a compaction to the revision keeps, before it erases; the compact revision is that of the compaction
-     * before.
-     */
+    /** Computes the hash that a compaction caches before it erases. It uses the previous compact revision. */
     public int hashCompaction() {
         return hash(hasTombstoneAtRevision() || liveKeys() > 0);
     }
 
-    /** A hash of all replicated buckets; what compaction may or may not have erased yet makes no difference. */
+    /** Hashes all replicated buckets. The result does not depend on the progress of compaction. */
     public int hashState(CommittedRows rows) {
         hash(true);
         try (EngineSnapshot snapshot = rows.snapshot()) {
@@ -81,8 +78,9 @@ public final class KvHasher {
     }
 
     /**
-     * @param keepsAny without anything to keep, etcd hashes all that it has. That is taken to be what the last compaction leaves, also
-     *     where it is still erasing: else members with equal content could tell different hashes
+     * @param keepsAny false if etcd's keep set would be empty, in which case etcd hashes all stored records. This
+     *     method then hashes the records that the last compaction leaves, even if it is still erasing, so that members
+     *     with equal content report equal hashes
      */
     private int hash(boolean keepsAny) {
         crc.update(SEED);
@@ -167,11 +165,11 @@ public final class KvHasher {
     }
 
     /**
-     * How many keys the revision deleted and then put for good. They live, but etcd does not count them among what it keeps: it looks no
-     * further than to their tombstones ({@code keyIndex.doCompact}).
+     * Counts the keys that the revision deleted and then recreated. They are live, but etcd omits them from its keep
+     * set, because it stops at their tombstones ({@code keyIndex.doCompact}).
      */
     private int keysPutAgain() {
-        // The puts first, of which a request has few; it may delete millions.
+        // Collect the puts first: a request has few puts, but may delete millions of keys.
         Map<Key, Long> subOfPut = new HashMap<>();
         try (HistoryCursor cursor = txn.history().walk(revision, 0, revision)) {
             while (cursor.next() && !txn.isReplaced()) {

@@ -45,7 +45,7 @@ public final class KeyValues {
         return target;
     }
 
-    /** What a tombstone stores: the key alone. */
+    /** Encodes a tombstone, which has only the key. */
     public static byte[] encodeTombstone(Key key) {
         byte[] target = new byte[bytesSize(key.length())];
         putKey(target, key.bytes());

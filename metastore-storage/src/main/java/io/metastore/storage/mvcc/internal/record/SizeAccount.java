@@ -11,10 +11,10 @@ import io.metastore.storage.engine.KvEngine;
  * apply thread. Read by any thread.
  */
 public final class SizeAccount {
-    /** What an empty store counts as. */
+    /** The reported size of an empty store. */
     private static final long BASELINE_BYTES = 20 << 10;
 
-    /** Stands behind an account that is exact: early releases left out the byte that a tombstone's key has more. */
+    /** Stored after the sizes to mark them exact. Early releases did not count the extra byte in a tombstone's key. */
     private static final long EXACT = 1;
 
     private volatile long inUse;
@@ -57,19 +57,19 @@ public final class SizeAccount {
         Meta.SIZE.put(batch, inUse, allocated, EXACT);
     }
 
-    /** Apply thread: what the open batch will add. */
+    /** Apply thread: counts bytes that the open batch adds. */
     public void addPending(long bytes) {
         long before = pending;
         pending = before + bytes;
     }
 
-    /** Puts the account as it will be with what is pending. */
+    /** Adds the sizes, including pending bytes, to the batch. */
     public void writePending(EngineBatch batch) {
         long after = inUse + pending;
         write(batch, after, Math.max(allocated, after));
     }
 
-    /** What was pending is written. */
+    /** Counts the pending bytes as written. Call it after the engine write. */
     public void publishPending() {
         long after = inUse + pending;
         allocated = Math.max(allocated, after);

@@ -20,10 +20,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Changes of auth, as one says them: {@code user add alice hash}, {@code user add-no-password bob},
- * {@code user password alice hash}, {@code user delete alice}, {@code user grant alice r}, {@code user revoke alice r},
- * {@code role add r}, {@code role delete r}, {@code role grant r read a-c}, {@code role revoke r a-c}, {@code enable},
- * {@code disable}. An underscore is nothing at all.
+ * Parses auth changes from text: {@code user add alice hash}, {@code user add-no-password bob}, {@code user password
+ * alice hash}, {@code user delete alice}, {@code user grant alice r}, {@code user revoke alice r}, {@code role add r},
+ * {@code role delete r}, {@code role grant r read a-c}, {@code role revoke r a-c}, {@code enable}, {@code disable}. An
+ * underscore stands for an empty value.
  */
 public final class AuthChanges {
     private AuthChanges() {}

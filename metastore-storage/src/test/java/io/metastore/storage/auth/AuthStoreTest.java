@@ -23,7 +23,7 @@ class AuthStoreTest {
     private final AuthStore store = new AuthStore(engine);
     private final List<String> told = new ArrayList<>();
 
-    /** Given what is before the bar, the change behind it is refused with this. */
+    /** Each case has the setup, a bar, the rejected change and the expected error. */
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
         "| enable, ROOT_USER_NOT_EXIST",
@@ -53,7 +53,7 @@ class AuthStoreTest {
         "user add root h; user grant root root; enable | user revoke root root, INVALID_AUTH_MGMT",
         "user add root h; user grant root root; enable | role delete root, INVALID_AUTH_MGMT",
     })
-    void refusesWhatCannotBe(String scene, EtcdError refusal) {
+    void rejectsInvalidChanges(String scene, EtcdError refusal) {
         String[] parts = scene.split(" ?\\| ");
         play(parts[0]);
         AuthState before = store.state();
@@ -101,7 +101,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void deletedRoleIsTakenFromItsUsers() {
+    void deletedRoleIsRevokedFromItsUsers() {
         play("role add r; role add s; user add u h; user grant u r; user grant u s; role delete r");
 
         assertThat(store.state().user("u").orElseThrow().getRolesList()).containsExactly("s");
@@ -118,9 +118,9 @@ class AuthStoreTest {
         assertThat(permissionsOf("r")).containsExactly("WRITE a ", "READ b ");
     }
 
-    /** etcd looks only at the first permission with the key, so this one is there twice. */
+    /** etcd checks only the first permission with the key, so the range ends up listed twice. */
     @Test
-    void permissionBehindAnotherOfTheSameKeyIsNotReplaced() {
+    void secondPermissionWithTheSameKeyIsNotReplaced() {
         play("role add r; role grant r read b-c; role grant r read b-d; role grant r write b-d");
 
         assertThat(permissionsOf("r")).containsExactly("READ b c", "READ b d", "WRITE b d");
@@ -137,7 +137,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void rootRoleIsShownWithAllItMayDo() {
+    void rootRoleReportsAccessToAllKeys() {
         play("role add root; role grant root read a");
 
         assertThat(store.state().shownPermissions(store.state().role("root").orElseThrow()))
@@ -150,7 +150,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void userWithoutPasswordGetsNone() {
+    void noPasswordUserIgnoresPasswordChange() {
         play("user add-no-password u; user password u h");
 
         assertThat(store.state().user("u").orElseThrow().getPassword().isEmpty())
@@ -169,7 +169,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void everythingIsThereAgainAfterARestart() {
+    void authStateSurvivesRestart() {
         play("user add root h; user grant root root; role add r; role grant r read a-; user add u h; user grant u r;"
                 + " role add gone; role delete gone; user add gone h; user delete gone; enable");
 
@@ -183,7 +183,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void othersSeeAChangeOnceItIsPublished() {
+    void readersSeeAChangeOnceItIsPublished() {
         AuthState before = store.state();
         EngineBatch batch = engine.newBatch();
         store.apply(batch, AuthChanges.of("user add u h"));
@@ -195,7 +195,7 @@ class AuthStoreTest {
     }
 
     @Test
-    void listenersHearWhoIsLoggedInAndOut() {
+    void listenersAreNotifiedOfLoginsAndLogouts() {
         play("user add root h; user grant root root; user add u h; user add-no-password n");
         store.addListener(new AuthListener() {
             @Override
@@ -235,7 +235,7 @@ class AuthStoreTest {
         "root, 7,",
         "root, 6, AUTH_OLD_REVISION",
     })
-    void aRangeIsForThoseWhoMay(String user, long revision, EtcdError refusal) {
+    void rangeAccessRequiresPermission(String user, long revision, EtcdError refusal) {
         play(
                 "user add root h; user grant root root; user add u h; role add r; user grant u r; role grant r write a-c; enable");
         assertThat(store.state().revision()).isEqualTo(7);
@@ -252,7 +252,7 @@ class AuthStoreTest {
 
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({"'', USER_EMPTY", "none, USER_NOT_FOUND", "u, PERMISSION_DENIED", "root,", "other-root,"})
-    void administrationIsForTheRootRoleAtAnyRevision(String user, EtcdError refusal) {
+    void adminAccessRequiresRootRoleAtAnyAuthRevision(String user, EtcdError refusal) {
         play(
                 "user add root h; user grant root root; user add other-root h; user grant other-root root; user add u h; enable");
 

@@ -48,7 +48,7 @@ class KeySetTest {
         "m-p, a-a, false",
         "a-c, b-b, true",
     })
-    void holdsWhatIsWhollyInIt(String set, String range, boolean held) {
+    void containsOnlyFullyCoveredRanges(String set, String range, boolean held) {
         assertThat(setOf(set).contains(range(range))).isEqualTo(held);
     }
 
@@ -61,7 +61,7 @@ class KeySetTest {
                 .isFalse();
     }
 
-    /** A set of intervals and a list of them, asked key by key, agree. */
+    /** Compares the set with a key-by-key check of the unmerged intervals. */
     @Property(tries = 2000)
     void agreesWithTheIntervalsOneByOne(@ForAll("ranges") List<KeyRange> ranges, @ForAll("range") KeyRange asked) {
         KeySet set = new KeySet(ranges);
@@ -73,7 +73,7 @@ class KeySetTest {
         }
     }
 
-    /** Every key that can tell two ranges of the alphabet apart: its letters, and what lies right behind them. */
+    /** The keys that distinguish ranges over the alphabet: each letter and the keys just after it. */
     private static List<Key> keysOf(KeyRange range) {
         List<Key> keys = new ArrayList<>();
         for (String letter : ALPHABET) {

@@ -17,13 +17,13 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A damaged file is refused, or reads as something: it never does anything else. */
+/** Reading a corrupt file must either return entries or throw a BoltException. */
 @Timeout(60)
 class BoltDamageTest {
     private static final int PAGE = BoltFormat.PAGE_BYTES;
     private static final int OVERFLOW_AT = 12;
     private static final byte[] GOOD = good();
-    /** Where headers and elements stand, so that damage has consequences. */
+    /** The pages with headers and elements, where corruption affects parsing. */
     private static final int[] PAGES = pages();
 
     private static byte[] good() {
@@ -45,7 +45,7 @@ class BoltDamageTest {
     }
 
     @Property(tries = 400)
-    void bytesThatHaveChangedEndInAnErrorOrInEntries(@ForAll long seed) {
+    void corruptFileIsReadOrRejected(@ForAll long seed) {
         Random random = new Random(seed);
         byte[] file = GOOD.clone();
         for (int i = 0; i <= random.nextInt(20); i++) {
@@ -56,7 +56,7 @@ class BoltDamageTest {
     }
 
     @Property(tries = 100)
-    void anythingElseIsRefused(@ForAll byte[] noise) {
+    void randomBytesAreRejected(@ForAll byte[] noise) {
         byte[] file = Arrays.copyOf(noise, 3 * PAGE);
         assertThatThrownBy(() -> BoltFixture.read(file)).isInstanceOf(BoltException.class);
         byte[] withMetas = Arrays.copyOf(GOOD, GOOD.length);
@@ -77,7 +77,7 @@ class BoltDamageTest {
     }
 
     @Test
-    void oneDamagedMetaIsMadeUpForByTheOther() throws IOException {
+    void corruptMetaPageFallsBackToTheOther() throws IOException {
         for (int meta = 0; meta < 2; meta++) {
             byte[] file = GOOD.clone();
             file[meta * PAGE + BoltFormat.HEADER_BYTES + 20] ^= 1;
@@ -106,14 +106,14 @@ class BoltDamageTest {
     }
 
     @Test
-    void aShortenedFileIsRefused() {
+    void truncatedFileIsRejected() {
         assertRefused(Arrays.copyOf(GOOD, GOOD.length - 1), "file size too small");
     }
 
     @Test
-    void aPageThatRefersToOneAboveItIsRefused() {
+    void pageCycleIsRejected() {
         int root = rootPage();
-        // The first bucket's root becomes the root of all.
+        // Point the first bucket at the file's root page.
         assertRefused(
                 change(file -> {
                     int element = root * PAGE + BoltFormat.HEADER_BYTES;
@@ -135,7 +135,7 @@ class BoltDamageTest {
     }
 
     @Test
-    void aPageOfAnotherKindIsRefused() {
+    void wrongPageTypeIsRejected() {
         assertRefused(change(file -> file.putShort(3 * PAGE + 8, (short) BoltFormat.FREELIST)), "invalid type");
     }
 

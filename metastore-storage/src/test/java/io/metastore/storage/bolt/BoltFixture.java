@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Files made of tables, and what is read from files. */
+/** Writes sorted maps as bbolt files and reads them back. */
 final class BoltFixture {
     private BoltFixture() {}
 
@@ -23,7 +23,7 @@ final class BoltFixture {
         return new TreeMap<>(Arrays::compareUnsigned);
     }
 
-    /** Reads in parts of odd lengths, with pauses. */
+    /** Generates a file by reading the stream in unaligned chunks, with pauses. */
     static byte[] write(Map<String, SortedMap<byte[], byte[]>> buckets) {
         List<BoltBucket> sources = new ArrayList<>();
         buckets.forEach((name, table) -> sources.add(BoltBucket.measured(name, () -> new Table(table))));
@@ -87,7 +87,7 @@ final class BoltFixture {
         return HexFormat.of().formatHex(key) + "=" + value.length + ":" + Arrays.hashCode(value);
     }
 
-    /** What it hands out does not outlast the entry. */
+    /** Returns arrays that are valid only until the next entry. */
     static final class Table implements BoltEntries {
         private final Iterator<Map.Entry<byte[], byte[]>> rest;
         private Map.Entry<byte[], byte[]> at;

@@ -16,7 +16,7 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is written is what is read, whatever its sizes. */
+/** Entries of any size survive a round trip through a bbolt file. */
 class BoltRoundTripTest {
     private static final int ENTRY_BYTES = 16;
 
@@ -46,7 +46,7 @@ class BoltRoundTripTest {
 
     /** Large enough for trees of several leaves, each of which may waste the end of a page. */
     @Property(tries = 60)
-    void entriesOfAnySizesFitThePagesThatTheirSizeGets(
+    void entriesOfAnySizeFitTheAllocatedPages(
             @ForAll long seed,
             @ForAll @IntRange(min = 4, max = 600) int keyBytes,
             @ForAll @IntRange(max = 1_000_000) int valueBytes,
@@ -72,7 +72,7 @@ class BoltRoundTripTest {
 
     @Test
     @Timeout(60)
-    void aBucketMayHaveLessThanWasSaid() throws IOException {
+    void bucketMayBeSmallerThanDeclared() throws IOException {
         SortedMap<String, SortedMap<byte[], byte[]>> buckets = new TreeMap<>();
         buckets.put("key", thousandEntries());
         for (long more : new long[] {1, 5000, 1_000_000, 30_000_000}) {
@@ -84,14 +84,14 @@ class BoltRoundTripTest {
 
     @Test
     @Timeout(60)
-    void aBucketThatHasMoreThanWasSaidEndsInAnError() {
+    void bucketLargerThanDeclaredFails() {
         for (long less : new long[] {-20_000, -500_000, -1_000_000}) {
             assertThatThrownBy(() -> BoltFixture.write(List.of(saidToHave(less))))
                     .isInstanceOf(BoltSizeException.class);
         }
     }
 
-    /** A thousand entries of 1 kB, and a size that is so much more. */
+    /** A bucket of a thousand 1 kB entries whose declared size is off by {@code more} bytes. */
     private static BoltBucket saidToHave(long more) {
         SortedMap<byte[], byte[]> table = thousandEntries();
         BoltSize size = BoltSize.of(() -> new BoltFixture.Table(table));

@@ -11,7 +11,7 @@ class ClusterIdsTest {
     private static final long DEFAULT_MEMBER = 0x8e9e05c52164694dL;
 
     @Test
-    void theDefaultSingleMemberHasTheIdsEverybodyKnows() {
+    void defaultSingleMemberHasEtcdsDefaultIds() {
         long member = ClusterIds.ofInitialMember(List.of("http://localhost:2380"), "etcd-cluster");
 
         assertThat(Long.toHexString(member)).isEqualTo("8e9e05c52164694d");
@@ -27,7 +27,7 @@ class ClusterIdsTest {
     }
 
     @Test
-    void anAddedMemberIsKnownByTheTimeInsteadOfTheToken() {
+    void addedMemberIdDependsOnTimeInsteadOfToken() {
         List<String> urls = List.of("http://localhost:2380");
 
         assertThat(ClusterIds.ofAddedMember(urls, 1700000000))

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is a version, and what is not, is what an etcd 3.7.3 says of the same texts. */
+/** The valid and invalid version strings match etcd 3.7.3. */
 class ClusterVersionTest {
     @ParameterizedTest
     @ValueSource(
@@ -47,12 +47,12 @@ class ClusterVersionTest {
                 "3.6.0-a_b",
                 "99999999999999999999.1"
             })
-    void whateverElseIsNone(String text) {
+    void rejectsMalformedVersions(String text) {
         assertThat(ClusterVersion.parse(text)).isEmpty();
     }
 
     @Test
-    void aClusterMayGoBackByOneMinorRelease() {
+    void clusterMayDowngradeByOneMinorVersion() {
         ClusterVersion current = new ClusterVersion(3, 7);
         assertThat(current.mayGoBackTo(new ClusterVersion(3, 6))).isTrue();
         assertThat(current.mayGoBackTo(current)).isFalse();

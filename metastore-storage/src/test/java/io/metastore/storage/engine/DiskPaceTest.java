@@ -17,7 +17,7 @@ class DiskPaceTest {
     Path directory;
 
     @Test
-    void isGentleForTheTimeOfADefragmentation() throws Exception {
+    void throttlesIoOnlyDuringDefragmentation() throws Exception {
         try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
             database.compact(() -> Long.MAX_VALUE);
 
@@ -26,7 +26,7 @@ class DiskPaceTest {
     }
 
     @Test
-    void isFullAgainAfterOneThatFailed() throws Exception {
+    void restoresFullSpeedAfterFailedDefragmentation() throws Exception {
         try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
             database.compactions.setCanceled(true);
             assertThatThrownBy(() -> database.compact(() -> Long.MAX_VALUE)).isInstanceOf(RocksDBException.class);

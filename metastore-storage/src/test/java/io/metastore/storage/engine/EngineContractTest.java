@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What every engine does alike. */
+/** The behavior required of every storage engine. */
 @Timeout(60)
 abstract class EngineContractTest {
     @TempDir
@@ -70,7 +70,7 @@ abstract class EngineContractTest {
     }
 
     @Test
-    void aClearedBatchWritesNothingOfBefore() {
+    void clearDiscardsEarlierOperations() {
         EngineBatch batch = engine.newBatch();
         batch.put(Bucket.KV, bytes("a"), new byte[5 << 20]);
         batch.clear();
@@ -276,7 +276,7 @@ abstract class EngineContractTest {
                         }
                     }
                 } catch (EngineClosedException expected) {
-                    // how each of them ends
+                    // Expected: each thread exits when the engine closes.
                 } catch (Throwable failure) {
                     unexpected.set(failure);
                     running.countDown();
@@ -312,7 +312,7 @@ abstract class EngineContractTest {
     }
 
     @Test
-    void aSnapshotHoldsUpNeitherCloseNorIsItFreedTwice() {
+    void snapshotDoesNotBlockCloseAndIsFreedOnce() {
         put("a", "1");
         EngineSnapshot snapshot = engine.snapshot();
         snapshot.close();

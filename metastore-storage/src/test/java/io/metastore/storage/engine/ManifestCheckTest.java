@@ -15,10 +15,10 @@ class ManifestCheckTest {
     private static final int HEADER_BYTES = 7;
     private static final int WHOLE_RECORD = 1;
 
-    /** In another thread, as one that goes round in RocksDB cannot be interrupted. */
+    /** Runs in a separate thread, because a thread that spins in RocksDB cannot be interrupted. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aStateIsRefusedWhateverTheTypeOfARecordHasBecome(@TempDir Path state) throws Exception {
+    void openRejectsEveryCorruptRecordType(@TempDir Path state) throws Exception {
         RocksEngine.open(state, EngineConfig.DEFAULT).close();
         Path manifest = state.resolve(Files.readString(state.resolve("CURRENT")).strip());
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(manifest)).order(ByteOrder.LITTLE_ENDIAN);

@@ -11,9 +11,9 @@ class MemoryEngineTest extends EngineContractTest {
         return new MemoryEngine();
     }
 
-    /** As a client may choose them: all have the same hash code. */
+    /** A client can choose keys that all have the same hash code. */
     @Test
-    void keysThatCollideMayComeInOrder() {
+    void handlesSortedKeysWithCollidingHashes() {
         int count = 1 << 16;
         EngineBatch batch = engine.newBatch();
         for (int i = 0; i < count; i++) {

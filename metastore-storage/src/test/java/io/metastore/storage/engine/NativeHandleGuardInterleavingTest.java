@@ -5,12 +5,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Test;
 
-/** In whatever order the steps of the threads come, nobody is inside while the memory may be freed. */
+/** In every interleaving, no thread holds the guard while the native memory may be freed. */
 class NativeHandleGuardInterleavingTest {
     private static final int ORDERS = 200;
 
     @Test
-    void nobodyIsInsideOnceAClosedGateHasNoUsers() {
+    void closedGuardPreventsUseAfterFree() {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             Memory memory = new Memory();
             memory.whileItIsUsed(() -> {
@@ -23,7 +23,7 @@ class NativeHandleGuardInterleavingTest {
     }
 
     @Test
-    void nobodyIsInsideWhileOneHasTheGateForHimself() {
+    void exclusiveAccessPreventsUseAfterFree() {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             Memory memory = new Memory();
             memory.whileItIsUsed(() -> {

@@ -8,9 +8,9 @@ import org.junit.jupiter.api.Test;
 class NativeHandleGuardTest {
     private final NativeHandleGuard guard = new NativeHandleGuard();
 
-    /** Two who close a database at the same time crash the process. */
+    /** Closing a database from two threads at once crashes the process. */
     @Test
-    void whoClosesWaitsForTheOneWhoHasTheGateForHimself() {
+    void closeWaitsForExclusiveHolder() {
         assertThat(guard.exclude(Duration.ZERO)).isTrue();
         assertThat(guard.close()).isTrue();
         assertThat(guard.awaitNoUsers(Duration.ofMillis(1))).isFalse();

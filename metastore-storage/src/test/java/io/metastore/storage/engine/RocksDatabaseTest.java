@@ -67,7 +67,7 @@ class RocksDatabaseTest {
     }
 
     @Test
-    void aShardOfTheCacheHasRoomForFiltersBesideWriteBuffers() {
+    void cacheShardFitsFiltersAndWriteBuffers() {
         assertThat(RocksDatabase.shardBits(1L << 20)).isZero();
         assertThat(RocksDatabase.shardBits(63L << 20)).isZero();
         assertThat(RocksDatabase.shardBits(64L << 20)).isEqualTo(1);

@@ -31,7 +31,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void whatWasWrittenIsThereAfterReopening() {
+    void writesSurviveReopen() {
         put("a", "1");
         engine.close();
         engine = open(dir.resolve("state"));
@@ -40,7 +40,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void whatWasNotDurableWhenTheMemberFailedIsNotMadeSoByTheClose() {
+    void abandonedEngineDoesNotFlushOnClose() {
         put("a", "1");
         engine.flush();
         put("b", "2");
@@ -53,7 +53,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void aCopyOfTheFilesAfterAFlushHoldsAllBucketsAlike() throws Exception {
+    void flushIsAtomicAcrossBuckets() throws Exception {
         EngineBatch batch = engine.newBatch();
         for (int i = 0; i < 1000; i++) {
             batch.put(Bucket.KV, bytes("k" + i), new byte[100]);
@@ -85,7 +85,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void aDamagedTableFileIsAnErrorAndNotAMissingKey() throws Exception {
+    void corruptTableFileIsAnErrorAndNotAMissingKey() throws Exception {
         for (int i = 0; i < 1000; i++) {
             put("k" + i, "v" + i);
         }
@@ -127,7 +127,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void damageThatACursorFindsIsTold() throws Exception {
+    void cursorReportsCorruptionToListener() throws Exception {
         for (int i = 0; i < 1000; i++) {
             put("k" + i, "v" + i);
         }
@@ -157,7 +157,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void anOlderFormatOnDiskIsOursFromNowOn() {
+    void olderFormatIsUpgradedOnOpen() {
         EngineBatch batch = engine.newBatch();
         batch.put(Bucket.META, FormatVersion.key(), FormatVersion.encode(1));
         engine.write(batch);
@@ -169,12 +169,12 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     /**
-     * What is on disk after so many steps: a copy begun, the copy whole, the state put aside, the copy in its place, the state
-     * deleted in part.
+     * Crashes after each step of a restore: copy started, copy complete, old state renamed, copy moved into place, old
+     * state partly deleted.
      */
     @ParameterizedTest
     @CsvSource({"1, old", "2, old", "3, old", "4, new", "5, new"})
-    void aRestoreThatACrashInterruptedLeavesOneStateWhole(int steps, String left) throws Exception {
+    void crashDuringRestoreLeavesOldOrNewStateIntact(int steps, String left) throws Exception {
         put("a", "new");
         Path copy = dir.resolve("copy");
         engine.checkpoint(copy);
@@ -207,7 +207,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void aSnapshotEndsWhenTheStateIsReplaced() {
+    void restoreInvalidatesOpenSnapshots() {
         put("a", "1");
         engine.checkpoint(dir.resolve("copy"));
         try (EngineSnapshot snapshot = engine.snapshot()) {
@@ -220,7 +220,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void aCompactionHoldsUpNoRestore() throws Exception {
+    void compactionDoesNotBlockRestore() throws Exception {
         fillTables();
         engine.checkpoint(dir.resolve("copy"));
 
@@ -231,7 +231,7 @@ class RocksEngineTest extends EngineContractTest {
     }
 
     @Test
-    void aCompactionHoldsUpNoClose() throws Exception {
+    void compactionDoesNotBlockClose() throws Exception {
         fillTables();
 
         compactWhile(engine::close);
@@ -268,9 +268,9 @@ class RocksEngineTest extends EngineContractTest {
         assertThat(failure.get()).isInstanceOf(EngineException.class).hasMessageContaining("compact failed");
     }
 
-    /** As a read does that finds keys in one bucket and what they were before in another. */
+    /** A range read does this when it scans keys in one bucket and looks up their older versions in another. */
     @Test
-    void whoIsWalkingMayLookUpMoreWhileARestoreWaitsForItsEnd() throws Exception {
+    void cursorOwnerCanLookUpKeysWhileRestoreWaits() throws Exception {
         put("a", "1");
         engine.checkpoint(dir.resolve("copy"));
         AtomicReference<Throwable> failure = new AtomicReference<>();

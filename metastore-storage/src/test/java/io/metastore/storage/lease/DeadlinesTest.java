@@ -74,7 +74,7 @@ class DeadlinesTest {
     }
 
     @Test
-    void whatIsTakenAndWhatIsLookedAtIsBounded() {
+    void pollBoundsReturnedAndRequeuedTimers() {
         Deadlines<Integer> deadlines = new Deadlines<>();
         List<Timer<Integer>> timers = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
@@ -94,7 +94,7 @@ class DeadlinesTest {
     }
 
     @Test
-    void movingADeadlineBackAddsNothing() {
+    void extendingDeadlineAddsNoHeapNode() {
         Deadlines<String> deadlines = new Deadlines<>();
         Timer<String> timer = new Timer<>("renewed");
 

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Test;
 
-/** A keep-alive against the thread that ends leases, in whatever order their steps come. */
+/** Checks interleavings of a keep-alive with the thread that expires leases. */
 class ExpiryQueueInterleavingTest {
     private static final int ORDERS = 50;
     private static final long ID = 1;
@@ -33,7 +33,7 @@ class ExpiryQueueInterleavingTest {
     }
 
     @Test
-    void whoWaitsForTheEndOfALeaseIsToldOfIt() {
+    void waitingRenewalIsNotifiedOfRevocation() {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             AtomicLong now = new AtomicLong();
             ExpiryQueue queue = counting(now);

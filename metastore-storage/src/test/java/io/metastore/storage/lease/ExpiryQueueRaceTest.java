@@ -27,7 +27,7 @@ class ExpiryQueueRaceTest {
     private final AtomicLong time = new AtomicLong();
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final CyclicBarrier start = new CyclicBarrier(3);
-    // Per lease: until when some client was promised that it lives.
+    // Per lease, the latest deadline acknowledged to a client.
     private final AtomicLongArray promised = new AtomicLongArray(LEASES + 1);
 
     @RepeatedTest(3)

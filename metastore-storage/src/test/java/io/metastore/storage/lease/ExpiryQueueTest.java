@@ -26,7 +26,7 @@ class ExpiryQueueTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, -1_000_000_000_000L, Long.MAX_VALUE - 5, Long.MIN_VALUE})
-    void aLeaseEndsWhenItsTimeIsOverAndNotBefore(long origin) {
+    void leaseExpiresExactlyAtItsDeadline(long origin) {
         ManualTime ownTime = new ManualTime(origin);
         ExpiryQueue ownQueue = new ExpiryQueue(ownTime);
         ownQueue.promote(0);
@@ -73,7 +73,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void whoseTimeIsOverIsNotRenewedEvenBeforeAnyoneNoticed() {
+    void overdueLeaseCannotBeRenewedEvenBeforeItIsPolled() {
         queue.promote(0);
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(10));
@@ -88,7 +88,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void whoWaitsForAnEndIsToldWhenAnotherMemberLeads() {
+    void waitingRenewalIsNotifiedOfDemotion() {
         queue.promote(0);
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(10));
@@ -100,7 +100,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void aRevocationThatCameToNothingIsTriedAgain() {
+    void unappliedRevocationIsRetried() {
         queue.promote(0);
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(10));
@@ -113,7 +113,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void nothingEndsWhereTimeDoesNotCount() {
+    void leasesDoNotExpireOnFollowers() {
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofDays(1));
 
@@ -129,7 +129,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void aNewLeaderGivesTheFullTimeAndTheElectionOnTop() {
+    void newLeaderGrantsFullTtlPlusElectionTimeout() {
         queue.promote(0);
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(9));
@@ -143,7 +143,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void aRenewalEndsTheBonusOfTheNewLeader() {
+    void renewalDropsTheNewLeadersExtension() {
         queue.granted(new Lease(1, 10, 0));
         queue.promote(Duration.ofSeconds(60).toNanos());
         assertThat(queue.renew(1)).isEqualTo(new Renewed(10, false));
@@ -165,13 +165,13 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void aRenewalAfterACheckpointAsksForItsWithdrawal() {
+    void renewalRequestsClearingOfCheckpoint() {
         queue.promote(0);
         queue.granted(new Lease(1, 1000, 0));
         time.advance(Duration.ofMinutes(5));
         assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(1, 700));
 
-        assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, true)); // on its way through the log
+        assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, true)); // the checkpoint is not applied yet
         queue.checkpointed(new Lease(1, 1000, 700));
         assertThat(queue.renew(1)).isEqualTo(new Renewed(1000, true));
         queue.checkpointed(new Lease(1, 1000, 0));
@@ -190,7 +190,7 @@ class ExpiryQueueTest {
         assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(2, 700));
         time.advance(Duration.ofMinutes(5));
         assertThat(queue.takeCheckpoints(10)).containsExactly(new ExpiryQueue.Checkpoint(2, 400));
-        time.advance(Duration.ofMinutes(5)); // 100 s left: no more use for the log to know
+        time.advance(Duration.ofMinutes(5)); // 100 s left: too short for another checkpoint
         assertThat(queue.takeCheckpoints(10)).isEmpty();
     }
 
@@ -242,7 +242,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void aBatchIsNoLargerThanAskedFor() {
+    void takeExpiredRespectsBatchLimit() {
         queue.promote(0);
         LongStream.rangeClosed(1, 2_500).forEach(id -> queue.granted(new Lease(id, 10, 0)));
         time.advance(Duration.ofSeconds(10));
@@ -253,9 +253,9 @@ class ExpiryQueueTest {
         assertThat(queue.takeExpired(1000)).hasSize(500);
     }
 
-    /** The bound is generous; what it refuses is a queue that walks over all leases for each renewal. */
+    /** The time limit is generous. It only catches a queue that scans all leases on each renewal. */
     @Test
-    void aHundredThousandLeasesAreRenewedWithoutAWalkOverThem() {
+    void renewsHundredThousandLeasesWithoutScanning() {
         int leases = 100_000;
         queue.promote(0);
         LongStream.rangeClosed(1, leases).forEach(id -> queue.granted(new Lease(id, 60, 0)));

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 class LessorTest {
     private static final List<Long> IDS = List.of(1L, 2L, -1L, Long.MAX_VALUE);
 
-    /** What leases there are and what is attached to them, as the open batch sees it and as others do. */
+    /** The expected leases and attached keys, either in the open batch or as published. */
     private static final class Model {
         private final TreeMap<Long, Lease> leases = new TreeMap<>();
         private final TreeMap<Long, Set<Key>> keys = new TreeMap<>();
@@ -38,7 +38,7 @@ class LessorTest {
     }
 
     @Property(tries = 40)
-    void theOpenBatchIsSeenByTheApplyThreadAndByOthersOnceItIsWritten(@ForAll long seed) {
+    void onlyApplyThreadSeesBatchUntilItIsWritten(@ForAll long seed) {
         Random random = new Random(seed);
         KvEngine engine = new MemoryEngine();
         Lessor lessor = new Lessor(engine);
@@ -55,7 +55,7 @@ class LessorTest {
                 published = now.copy();
                 check(lessor, now, published);
             }
-            if (random.nextInt(40) == 0) { // a start: the open batch is lost
+            if (random.nextInt(40) == 0) { // a restart loses the open batch
                 batch.clear();
                 lessor = new Lessor(engine);
                 now = published.copy();
@@ -127,15 +127,15 @@ class LessorTest {
     }
 
     @Property(tries = 1000)
-    void aLeaseIsStoredAsItIs(@ForAll long id, @ForAll long ttl, @ForAll long remaining) {
+    void leaseEncodingRoundTrips(@ForAll long id, @ForAll long ttl, @ForAll long remaining) {
         Lease lease = new Lease(id == 0 ? 1 : id, Math.min(ttl, Lease.MAX_TTL_SECONDS), remaining);
 
         assertThat(Lease.decode(lease.encode())).isEqualTo(lease);
     }
 
-    /** Field by field what etcd stores: a backup copies the bytes. */
+    /** The fields must match etcd's, because a backup copies the bytes. */
     @Test
-    void theStoredFormIsEtcds() {
+    void leaseEncodingMatchesEtcd() {
         assertThat(new Lease(7, 60, 0).encode()).containsExactly(8, 7, 16, 60);
         assertThat(new Lease(7, 60, 5).encode()).containsExactly(8, 7, 16, 60, 24, 5);
     }

@@ -33,7 +33,7 @@ class CompactionTest {
     private StoreFixture store = new StoreFixture(engine);
 
     @Test
-    void keepsTheNewestRecordOfEachKeyAndNoTombstoneBelowTheMark() {
+    void keepsNewestRecordsAndDropsTombstonesBelowCompactRevision() {
         store.put("a", "1"); // 2
         store.put("a", "2"); // 3
         store.put("b", "1"); // 4
@@ -49,7 +49,7 @@ class CompactionTest {
     }
 
     @Test
-    void keepsATombstoneAtTheMarkUntilTheNextTime() {
+    void keepsTombstoneAtCompactRevisionUntilNextCompaction() {
         store.put("a", "1"); // 2
         store.delete("a"); // 3
         store.put("b", "1"); // 4
@@ -140,7 +140,7 @@ class CompactionTest {
     }
 
     @Test
-    void bytesInUseFallToWhatIsLeftAndAllocatedOnesOnlyByDefragmentation() {
+    void compactionReducesSizeInUseAndOnlyDefragmentationReducesAllocatedSize() {
         assertThat(store.mvcc.dbSize().allocated()).isLessThan(50 << 10);
         store.put("b", "1");
         long small = store.mvcc.dbSize().inUse();
@@ -168,7 +168,7 @@ class CompactionTest {
     }
 
     @Test
-    void goesOnAfterARestartAndCountsNothingTwice() {
+    void resumesAfterRestartAndCountsNothingTwice() {
         for (int i = 0; i < 100; i++) {
             store.put("k" + i % 10, "v");
         }
@@ -202,7 +202,7 @@ class CompactionTest {
         store.compact(3);
         Erasure cutShort = new Erasure(store.mvcc.state(), new Erasure.Job(-1, 3, false));
         assertThat(cutShort.slice()).isFalse();
-        assertThat(cutShort.slice()).isFalse(); // has looked at the first of five tombstones
+        assertThat(cutShort.slice()).isFalse(); // has scanned the first of five tombstones
         store.compact(4);
         store.reopen();
         store.erase();
@@ -246,7 +246,7 @@ class CompactionTest {
     }
 
     @Test
-    void whoWaitsIsToldWhenTheLeadersStateComesWithoutWhatWasToBeErased(@TempDir Path directory) throws Exception {
+    void restoringCompactedSnapshotNotifiesWaiters(@TempDir Path directory) throws Exception {
         Path checkpoint = directory.resolve("checkpoint");
         try (KvEngine ahead = new MemoryEngine()) {
             StoreFixture leader = new StoreFixture(ahead);
@@ -267,13 +267,13 @@ class CompactionTest {
         store.mvcc.restore(checkpoint);
         store.mvcc.compactor().start();
 
-        // Not by who replaces the state: everything would wait for what is then done.
+        // A callback on the restoring thread would block the whole store.
         assertThat(toldBy.get(30, TimeUnit.SECONDS).getName()).isEqualTo("compact");
         store.mvcc.close();
     }
 
     @Test
-    void closingCancelsWhoWaits() {
+    void closeCancelsWaiters() {
         store = new StoreFixture(engine, MvccConfig.DEFAULT.withCompaction(1, Duration.ofMinutes(5)));
         store.mvcc.compactor().start();
         for (int i = 0; i < 50; i++) {
@@ -285,9 +285,9 @@ class CompactionTest {
         assertThat(erased).isCompletedExceptionally();
     }
 
-    /** As on a disk that does not answer. */
+    /** Simulates a hung disk. */
     @Test
-    void aSliceThatDoesNotEndIsNotWaitedForForEver() throws Exception {
+    void closeTimesOutOnStuckSlice() throws Exception {
         InterruptedEngine disk = new InterruptedEngine(engine);
         store = new StoreFixture(disk);
         store.put("a", "1");
@@ -310,7 +310,7 @@ class CompactionTest {
     }
 
     @Test
-    void whoWaitsAfterTheThreadHasFailedIsToldAtOnce() {
+    void waitFailsImmediatelyAfterCompactorFailure() {
         store.mvcc.compactor().observe(new CompactionObserver() {
             @Override
             public void slice(long nanos) {

@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Readers beside the writer and the compactor. Every transaction moves one unit between two of the accounts, creates one
- * key and deletes another, so whoever sees a whole revision sees the same sum and the same count.
+ * Runs readers concurrently with the writer and the compactor. Each transaction moves one unit between two accounts,
+ * creates one key and deletes another, so every complete revision has the same sum and key count.
  */
 @Timeout(120)
 class ConcurrencyTest {
@@ -133,7 +133,7 @@ class ConcurrencyTest {
             assertThat(sum).as("at %d", revision).isEqualTo(100L * ACCOUNTS);
             assertThat(store.count(ALL_TICKETS, revision)).as("at %d", revision).isEqualTo(TICKETS);
             if (random.nextInt(8) == 0) {
-                // Long enough for some to come and go meanwhile.
+                // This read is long enough to overlap creations and deletions.
                 RangeResult tickets = store.range(RangeQuery.of(ALL_TICKETS, revision));
                 assertThat(tickets.kvs()).as("at %d", revision).isEqualTo(TICKETS);
             }

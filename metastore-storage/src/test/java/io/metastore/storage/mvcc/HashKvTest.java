@@ -90,7 +90,7 @@ class HashKvTest {
     }
 
     @Test
-    void aRevisionOutOfReachIsRefused() {
+    void rejectsCompactedAndFutureRevisions() {
         store.put("a", "1");
         store.put("a", "2");
         assertRefused(9, EtcdError.FUTURE_REVISION);
@@ -111,7 +111,7 @@ class HashKvTest {
     }
 
     @Test
-    void theHashOfTheStateDoesNotDependOnHowFarErasingGot() {
+    void stateHashIsIndependentOfCompactionProgress() {
         for (int i = 0; i < 100; i++) {
             store.put("k" + i % 7, "v" + i);
             if (i % 5 == 0) {
@@ -127,7 +127,7 @@ class HashKvTest {
     }
 
     @Test
-    void theHashOfNoKeysDoesNotDependOnHowFarErasingGot() {
+    void emptyKeyspaceHashIsIndependentOfCompactionProgress() {
         store.put("a", "1");
         store.put("a", "2");
         store.put("b", "1");

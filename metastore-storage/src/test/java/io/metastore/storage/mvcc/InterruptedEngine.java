@@ -8,14 +8,14 @@ import io.metastore.storage.engine.KvEngine;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** An engine in whose calls somebody else may do something, or which fails at them. */
+/** An engine with hooks that let tests run other work or inject failures during its calls. */
 final class InterruptedEngine implements KvEngine {
     private final KvEngine delegate;
-    /** When the content has been replaced and nothing else has. */
+    /** Runs after the engine is restored, before the store reloads its state. */
     Runnable afterRestore = () -> {};
 
     volatile Runnable onEachRecord = () -> {};
-    /** Before something is looked up by its key. */
+    /** Runs before a point lookup. */
     Runnable beforeGet = () -> {};
 
     /** Before the stored counts of keys are read. */
@@ -23,7 +23,7 @@ final class InterruptedEngine implements KvEngine {
 
     Runnable beforeFlush = () -> {};
     Runnable beforeWrite = () -> {};
-    /** When a batch is written, and nobody has been told. */
+    /** Runs after a batch is written, before it is published. */
     Runnable afterWrite = () -> {};
 
     InterruptedEngine(KvEngine delegate) {

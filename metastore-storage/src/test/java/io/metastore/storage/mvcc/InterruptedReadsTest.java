@@ -23,15 +23,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
 /**
- * A reader, the writer and the compactor interrupt each other wherever one of them asks the engine for something, as a seed
- * decides. What threads of their own may meet once in a million reads comes again and again here.
+ * Interleaves a reader, the writer and the compactor at engine calls chosen by a seed. Races that real threads hit once
+ * in a million reads occur frequently here.
  *
- * <p>With a cache, a seed gives the same again in the same process only: where keys fall in the cache is drawn at its start.
+ * <p>With a cache, a seed is reproducible only within one process, because the cache's hash is randomized at startup.
  */
 class InterruptedReadsTest {
 
     @Property(tries = 100, shrinking = ShrinkingMode.OFF)
-    void everyoneSeesOneRevisionWhateverOthersDoMeanwhile(@ForAll long seed) {
+    void readsSeeOneRevisionInEveryInterleaving(@ForAll long seed) {
         new Run(seed).go();
     }
 
@@ -49,12 +49,12 @@ class InterruptedReadsTest {
         private final Random random;
         private final StoreFixture store;
         private final Set<Role> atWork = EnumSet.noneOf(Role.class);
-        /** Of all together: what they do while others are interrupted may be much more than what they began with. */
+        /** The step budget of all roles together, because nested steps can far outnumber top-level ones. */
         private int stepsLeft = 1000;
 
         /** As the writer sees it. */
         private final NavigableMap<String, String> model = new TreeMap<>();
-        /** What is there at each revision, from before it is published. */
+        /** The expected keyspace at each revision, recorded before that revision is published. */
         private final List<NavigableMap<String, String>> states = new ArrayList<>();
 
         Run(long seed) {
@@ -84,17 +84,17 @@ class InterruptedReadsTest {
                 return;
             }
             try {
-                // Several: what somebody is about to look up may be replaced and erased by then.
+                // Run several steps, so that a record can be superseded and erased just before its lookup.
                 for (int steps = random.nextInt(6); steps >= 0 && stepsLeft > 0; steps--) {
                     step();
                 }
             } catch (RuntimeException failure) {
-                // Whoever is interrupted might take it for his own, and begin again.
+                // Otherwise the interrupted operation could treat the failure as its own and retry.
                 throw new AssertionError("failed while another was interrupted", failure);
             }
         }
 
-        /** Somebody does something, unless he is in the middle of it or has to wait for the lock. */
+        /** Runs one step of a random role, unless that role is already running or would block on the lock. */
         private void step() {
             stepsLeft--;
             Role role = Role.values()[random.nextInt(Role.values().length)];
@@ -185,7 +185,7 @@ class InterruptedReadsTest {
             }
         }
 
-        /** Who knows what was there learns from the changes since what is there now. */
+        /** Checks that replaying the changes onto a past state yields the current state. */
         private void follow() {
             long now = store.mvcc.currentRevision();
             long past = lately();
@@ -217,7 +217,7 @@ class InterruptedReadsTest {
             return Math.max(1, store.mvcc.currentRevision() - random.nextInt(8));
         }
 
-        /** Some again and again, others now and then. */
+        /** Picks a key from a skewed distribution. */
         private String name() {
             return "k" + (int) Math.abs(random.nextGaussian() * 12);
         }

@@ -77,7 +77,7 @@ class KeyCountsTest {
     }
 
     @Property(tries = 15)
-    void countsOfThePastEqualAScanOfIt(@ForAll long seed) {
+    void countsAtOldRevisionsEqualAScan(@ForAll long seed) {
         Random random = new Random(seed);
         StoreFixture store = new StoreFixture(new MemoryEngine());
         long[] sizes = new long[62];
@@ -98,7 +98,7 @@ class KeyCountsTest {
             });
             sizes[round] = model.subSet(500, 2500).size();
             if (round == 30) {
-                store.reopen(); // what came before is no longer in memory
+                store.reopen(); // drops the earlier deltas from memory
             }
         }
         KeyRange range = new KeyRange(Key.of("00500"), Key.of("02500"));
@@ -108,7 +108,7 @@ class KeyCountsTest {
     }
 
     @Test
-    void aCountOfManyLooksAtFew() {
+    void countingManyKeysScansFew() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         for (int i = 0; i < 100; i++) {
             int base = 1000 * i;
@@ -141,9 +141,9 @@ class KeyCountsTest {
         assertThat(store.mvcc.state().counts().blocks()).isLessThan(3);
     }
 
-    /** Each split would walk over all keys that have been deleted there. */
+    /** Each split would scan all tombstones in the block. */
     @Test
-    void keysThatComeAndGoDoNotReshapeTheBlocks() {
+    void keyChurnDoesNotSplitOrMergeBlocks() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         putWave(store, 0);
         int blocks = store.mvcc.state().counts().blocks();
@@ -200,7 +200,7 @@ class KeyCountsTest {
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isZero();
     }
 
-    /** A new key of each of a thousand clients. */
+    /** Puts one new key for each of a thousand clients. */
     private static void putWave(StoreFixture store, int wave) {
         store.apply(txn -> {
             for (int client = 0; client < 1000; client++) {
@@ -210,7 +210,7 @@ class KeyCountsTest {
     }
 
     @Test
-    void countsAreStoredNowAndThenSoThatARestartNeedsLittleHistory() {
+    void countsArePersistedPeriodicallyToLimitReplay() {
         KvEngine engine = new MemoryEngine();
         StoreFixture store = new StoreFixture(engine);
         for (int batch = 0; batch < 120; batch++) {
@@ -227,7 +227,7 @@ class KeyCountsTest {
     }
 
     @Test
-    void countsAreStoredAtAStopSoThatTheNextStartNeedsNoHistory() {
+    void countsArePersistedOnShutdownToAvoidReplay() {
         KvEngine engine = new MemoryEngine();
         StoreFixture store = new StoreFixture(engine);
         for (int i = 0; i < 1000; i++) {
@@ -244,7 +244,7 @@ class KeyCountsTest {
 
     /** A write may wait for a disk that hangs. */
     @Test
-    void aStopDoesNotWaitForAWriteToStoreThem() throws Exception {
+    void shutdownDoesNotWaitForWriteLockToPersistCounts() throws Exception {
         StoreFixture store = new StoreFixture(new MemoryEngine());
         store.put("a", "");
         ExecutorService writer = Executors.newSingleThreadExecutor();
@@ -257,7 +257,7 @@ class KeyCountsTest {
         }
     }
 
-    /** The member goes on without compactions, and stops as ever. */
+    /** The member keeps running without compaction, and shuts down normally. */
     @Test
     void aCompactionThatCannotBeWrittenLosesNoCounts() {
         InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
@@ -278,7 +278,7 @@ class KeyCountsTest {
     void aBatchThatCannotBeWrittenLosesNoCounts() {
         InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
         StoreFixture store = new StoreFixture(engine);
-        // More than a block holds: it is cut in two, which is stored with the next batch.
+        // These keys overflow a block. The next batch persists the split.
         store.apply(txn -> {
             for (int i = 0; i < 1000; i++) {
                 txn.put(Key.of("k" + i), ByteString.EMPTY, 0);
@@ -300,7 +300,7 @@ class KeyCountsTest {
     }
 
     @Test
-    void longKeysAreNotRememberedByTheThousand() {
+    void recentDeltasAreBoundedInBytes() {
         RecentDeltas recent = new RecentDeltas(1 << 10, 1);
         for (int revision = 2; revision <= 101; revision++) {
             recent.add(new LiveDelta(Key.of(new byte[1 << 20]), revision, 1));

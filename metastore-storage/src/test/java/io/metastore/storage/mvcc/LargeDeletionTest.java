@@ -40,7 +40,7 @@ class LargeDeletionTest {
         assertThat(store.mvcc.liveKeys()).isZero();
     }
 
-    /** Each of them would take as long as it takes to walk through what the large one left empty. */
+    /** Otherwise each later batch would iterate over the empty hash table that the large batch left. */
     @Test
     void doesNotSlowDownTheBatchesAfterIt() {
         PendingKeys pending = new PendingKeys();

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
-/** Reads of more than one read may hold, and answers of more than can be sent. */
+/** Tests reads above the read memory limit and responses above the message size limit. */
 class LargeReadTest {
     private static final int MIB = 1 << 20;
 
@@ -25,7 +25,7 @@ class LargeReadTest {
             new StoreFixture(new MemoryEngine(), new MvccConfig(MIB, MIB, 10_000, 100, Duration.ZERO, 100, 500));
 
     @Test
-    void whatIsTooLargeIsRefusedInEveryOrder() {
+    void oversizedRangeIsRejectedInEverySortOrder() {
         for (int i = 0; i < 12; i++) {
             store.put("k" + i, "v".repeat(1000));
         }
@@ -48,7 +48,7 @@ class LargeReadTest {
     }
 
     @Test
-    void whereOnlyKeysAreWantedValuesTakeNoRoomInAnyOrder() {
+    void keysOnlyRangeIsNotChargedForValuesInAnySortOrder() {
         for (int i = 0; i < 12; i++) {
             store.put("k" + i, "v".repeat(1000));
         }
@@ -65,7 +65,7 @@ class LargeReadTest {
     }
 
     @Test
-    void manySmallEntriesAreNotLittle() {
+    void manySmallEntriesExceedTheMemoryLimit() {
         store.apply(txn -> {
             for (int i = 0; i < 200; i++) {
                 txn.put(Key.of("k" + i), ByteString.EMPTY, 0);
@@ -82,7 +82,7 @@ class LargeReadTest {
     }
 
     @Test
-    void ofASortedRangeNoMoreIsHeldThanTheLimitNeeds() {
+    void limitBoundsMemoryOfSortedRange() {
         StoreFixture large =
                 new StoreFixture(new MemoryEngine(), new MvccConfig(MIB, MIB, 300_000, 100, Duration.ZERO, 100, 500));
         large.apply(txn -> {
@@ -105,9 +105,9 @@ class LargeReadTest {
         assertThat(response.getCount()).isEqualTo(5000);
     }
 
-    /** As a transaction that only reads asks for them. */
+    /** A read-only transaction reads its ranges this way. */
     @Test
-    void theRangesOfOneReadHoldNoMoreThanOneMay() {
+    void rangesOfOneReadShareTheMemoryLimit() {
         for (int i = 0; i < 8; i++) {
             store.put("k" + i, "v".repeat(1000));
         }
@@ -138,7 +138,7 @@ class LargeReadTest {
     }
 
     @Test
-    void anAnswerThatCannotBeSentIsOnlyMeasured() {
+    void oversizedResponseIsOnlyMeasured() {
         byte[] part = new byte[MIB];
         BodyBuilder inner = new BodyBuilder();
         for (int i = 0; i < 2048; i++) {

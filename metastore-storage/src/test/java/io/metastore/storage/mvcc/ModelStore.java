@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the store should answer, by the simplest means: a whole map for each revision. */
+/** A naive reference model of the store, with a full map per revision. */
 final class ModelStore {
     private static final Comparator<ByteString> UNSIGNED = ByteString.unsignedLexicographicalComparator();
 
-    /** A record of history; of a tombstone the key alone. */
+    /** A history record. A tombstone has only the key. */
     record Event(long main, long sub, boolean tombstone, KeyValue keyValue) {}
 
     private final List<TreeMap<ByteString, KeyValue>> byRevision = new ArrayList<>();
@@ -143,7 +143,9 @@ final class ModelStore {
         return response.build();
     }
 
-    /** Null if it did not live then, if the event creates it, or if that revision cannot be asked for any more. */
+    /**
+     * The previous KeyValue; null if the key was absent, the event creates it, or the previous revision is compacted.
+     */
     KeyValue before(Event event) {
         if (!event.tombstone && event.keyValue.getCreateRevision() == event.main) {
             return null;

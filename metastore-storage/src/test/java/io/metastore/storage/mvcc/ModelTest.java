@@ -27,7 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random commands from a seed: the store and a naive model agree on every answer, at every readable revision. */
+/**
+ * Applies seeded random commands and compares the store's responses with a naive model's at every readable revision.
+ */
 class ModelTest {
     private static final List<ByteString> KEYS = keys();
     private static final int MANY_KEYS = 1500;
@@ -68,7 +70,7 @@ class ModelTest {
         }
     }
 
-    /** With no room in the cache, little or enough, and with longer versions stored once or all of them twice. */
+    /** Varies the cache size (none, tiny or ample) and whether larger values are stored only in history. */
     private static MvccConfig config(long seed) {
         MvccConfig config =
                 switch (Math.floorMod(seed, 3)) {
@@ -331,7 +333,7 @@ class ModelTest {
             }
         }
 
-        /** At the compact revision itself, what was superseded within it may be gone. */
+        /** A record superseded within the compact revision itself may be erased. */
         private boolean isKept(ModelStore.Event event) {
             return event.main() > model.compacted()
                     || model.events.stream()

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** etcd's answers to a known series of requests, as far as the key space alone gives them. */
+/** Checks the MVCC store against etcd's responses to a known series of requests. */
 @Timeout(60)
 class MvccVectorsTest {
     private final StoreFixture store = new StoreFixture(new MemoryEngine());
@@ -70,7 +70,7 @@ class MvccVectorsTest {
     }
 
     @Test
-    void aCompactionHidesWhatIsBelowItAndNothingElse() throws CompactedException {
+    void compactionHidesOnlyOlderRevisions() throws CompactedException {
         changesOfOneTransactionShareItsRevision();
         store.compact(4);
         assertThat(store.mvcc.currentRevision()).isEqualTo(6);
@@ -121,7 +121,7 @@ class MvccVectorsTest {
         "MOD, DESCEND, 0, a b c, false",
         "VALUE, DESCEND, 0, a b c, false",
     })
-    void sortsAndCutsAsEtcdDoes(SortTarget target, SortOrder order, long limit, String keys, boolean more) {
+    void sortsAndLimitsLikeEtcd(SortTarget target, SortOrder order, long limit, String keys, boolean more) {
         putABC();
         RangeResponse response = store.range(
                 all().setSortTarget(target).setSortOrder(order).setLimit(limit).build());

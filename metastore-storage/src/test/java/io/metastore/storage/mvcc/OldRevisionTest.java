@@ -11,7 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Keys as they were long ago, and have been changed often since. */
+/** Reads frequently updated keys at old revisions. */
 @Timeout(60)
 class OldRevisionTest {
     private static final KeyRange KEYS = new KeyRange(Key.of("a"), Key.of("z"));
@@ -21,9 +21,9 @@ class OldRevisionTest {
     private int lookups;
     private int walked;
 
-    /** A transaction may ask for it too, and all others wait for that. */
+    /** A transaction can make such a read, and blocks all other writes meanwhile. */
     @Test
-    void aKeyThatIsChangedAllTheTimeIsFoundWithoutAReadForEachOfItsVersions() {
+    void findsOldVersionOfHotKeyWithoutReadingEveryVersion() {
         long then = store.put("busy", "then");
         for (int i = 0; i < 10_000; i++) {
             store.put("busy", "later");
@@ -36,9 +36,9 @@ class OldRevisionTest {
         assertThat(lookups).isLessThan(200);
     }
 
-    /** The engine would read each of them as a whole. */
+    /** The engine would read each large value in full. */
     @Test
-    void largeVersionsOfOtherKeysAreNotWalkedThrough() {
+    void largeVersionsOfOtherKeysAreNotScanned() {
         long then = store.put("some", "then");
         for (int i = 0; i < 100; i++) {
             store.put("large", "x".repeat(64 << 10));
@@ -54,7 +54,7 @@ class OldRevisionTest {
 
     /** Some keys are found from one end of their history, some from the other. */
     @Test
-    void whatTheKeysWereIsKnownOfEachRevision() {
+    void readsCorrectValuesAtEveryRevision() {
         Map<String, String> now = new HashMap<>();
         List<Map<String, String>> byRevision = new ArrayList<>(List.of(Map.of(), Map.of()));
         for (int i = 1; i <= 3_000; i++) {

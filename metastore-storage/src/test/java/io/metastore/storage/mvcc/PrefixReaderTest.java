@@ -45,7 +45,7 @@ class PrefixReaderTest {
     }
 
     @Property(tries = 20)
-    void withoutLookingAtMuchAPrefixIsShortOfNoMoreThanItSays(@ForAll long seed) {
+    void sampledCountsStayWithinReportedError(@ForAll long seed) {
         Random random = new Random(seed);
         store = new StoreFixture(new MemoryEngine());
         for (int batch = 0; batch < 10; batch++) {
@@ -62,7 +62,7 @@ class PrefixReaderTest {
         Map<String, Prefix> told = report.prefixes().stream()
                 .collect(Collectors.toMap(p -> p.name().toString(), p -> p));
         Map<String, String> exact = scanned("", 3);
-        exact.remove(""); // the total, which is told by itself
+        exact.remove(""); // the total is reported separately
         exact.forEach((name, keysAndBytes) -> {
             long keys = Long.parseLong(keysAndBytes.substring(0, keysAndBytes.indexOf(' ')));
             long known = told.containsKey(name) ? told.get(name).keys() : 0;
@@ -71,7 +71,7 @@ class PrefixReaderTest {
     }
 
     @Test
-    void aTreeOfManyKeysIsMadeOfFew() {
+    void measuresLargePrefixesByReadingFewKeys() {
         for (int tenant = 0; tenant < 20; tenant++) {
             int number = tenant;
             store.apply(txn -> {
@@ -97,7 +97,7 @@ class PrefixReaderTest {
     }
 
     @Test
-    void deletedKeysMakeNoPrefixAndUseUpNoLooks() {
+    void deletedKeysAddNoPrefixAndUseNoScanBudget() {
         store.apply(txn -> {
             put(txn, "/gone/", 5000, 1);
             put(txn, "/kept/", 500, 1);
@@ -111,7 +111,7 @@ class PrefixReaderTest {
     }
 
     @Test
-    void theLargestAreKeptWithWhatTheyLieIn() {
+    void keepsLargestPrefixesWithTheirAncestors() {
         store.apply(txn -> {
             put(txn, "/a/x/", 3, 10);
             put(txn, "/a/y/", 5, 1000);
@@ -125,7 +125,7 @@ class PrefixReaderTest {
     }
 
     @Test
-    void aSeparatorMayBeLongAndKeysHaveNone() {
+    void supportsMultiByteSeparatorAndKeysWithoutIt() {
         store.apply(txn -> {
             put(txn, "a::b::", 2, 1);
             put(txn, "a:b", 3, 1);
@@ -137,7 +137,7 @@ class PrefixReaderTest {
     }
 
     @Test
-    void whenTimeIsUpItCountsWithoutLooking() {
+    void usesStoredCountsAfterTimeLimit() {
         store.apply(txn -> {
             for (int i = 0; i < 2000; i++) {
                 txn.put(Key.of(String.format(Locale.ROOT, "/t%d/%05d", i % 2, i)), ByteString.EMPTY, 0);
@@ -190,7 +190,7 @@ class PrefixReaderTest {
         return told;
     }
 
-    /** The same, from a scan and by the words of the definition. */
+    /** Computes the expected totals with a naive full scan. */
     private Map<String, String> scanned(String below, int depth) {
         TreeMap<String, long[]> sums = new TreeMap<>();
         sums.put(below, new long[2]);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever reads while a member gets the state of the leader sees the old state or the new one, and never a mix. */
+/** A read during a snapshot restore sees the old state or the new one, never a mix. */
 @Timeout(20)
 class ReplacedContentTest {
     private static final int OLD_KEYS = 3;
@@ -54,7 +54,7 @@ class ReplacedContentTest {
             ahead.checkpoint(checkpoint);
             leader.mvcc.close();
         }
-        // Without a cache: it would answer for some of the old content.
+        // Disable the cache, which would serve some reads from the old content.
         store = new StoreFixture(engine, StoreFixture.CONFIG.withCache(0, 0));
         putAll(store, OLD_KEYS);
     }
@@ -72,13 +72,13 @@ class ReplacedContentTest {
         }
     }
 
-    /** Begins to read now, and waits a moment for an end that should not come before all is replaced. */
+    /** Starts a read and waits briefly. The read should not complete before the restore does. */
     private <T> Future<T> readNow(Callable<T> read) {
         Future<T> result = reader.submit(read);
         try {
             result.get(200, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException looked) {
-            // later
+            // The caller checks the result later.
         }
         return result;
     }
@@ -97,7 +97,7 @@ class ReplacedContentTest {
     }
 
     @Test
-    void aCountIsOfTheRevisionThatItSays() throws Exception {
+    void countMatchesItsRevision() throws Exception {
         Future<?>[] read = new Future<?>[1];
         engine.beforeCounting = () -> read[0] = readNow(() -> store.mvcc.liveKeys());
 
@@ -123,15 +123,15 @@ class ReplacedContentTest {
         return new PrefixReader(fixture.mvcc, () -> 0).read(all);
     }
 
-    /** The engine waits until nobody reads it any more, and a hash of all there is can take minutes. */
+    /** A restore waits for all readers of the engine, and a full hash can take minutes. */
     @Test
-    void aHashThatIsBeingMadeDoesNotHoldItUp() throws Exception {
+    void hashDoesNotBlockRestore() throws Exception {
         replaceDuring(onDisk -> onDisk.hash(0));
     }
 
-    /** As can an answer that is read from a slow disk. */
+    /** A range read from a slow disk can take minutes. */
     @Test
-    void aLongReadDoesNotHoldItUp() throws Exception {
+    void longReadDoesNotBlockRestore() throws Exception {
         RangeRequest all = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("k"))
                 .setRangeEnd(ByteString.copyFromUtf8("l"))
@@ -139,14 +139,14 @@ class ReplacedContentTest {
         replaceDuring(onDisk -> onDisk.range(all));
     }
 
-    /** Of a revision long ago all keys are looked at. */
+    /** A count at an old revision scans all keys. */
     @Test
-    void aLongCountDoesNotHoldItUp() throws Exception {
+    void longCountDoesNotBlockRestore() throws Exception {
         replaceDuring(onDisk -> onDisk.mvcc.count(KeyRange.ofPrefix(Key.of("k")), 0));
     }
 
     @Test
-    void prefixesThatAreBeingMeasuredDoNotHoldItUp() throws Exception {
+    void prefixMeasurementDoesNotBlockRestore() throws Exception {
         replaceDuring(ReplacedContentTest::measured);
     }
 
@@ -178,9 +178,9 @@ class ReplacedContentTest {
         }
     }
 
-    /** The next start must not find the new content with the numbers of the old. */
+    /** A restart must not find the new content with the old key counts. */
     @Test
-    void countsOfWhatWasThereAreNotStoredWhereItFailsHalfWay() {
+    void failedRestoreDoesNotPersistOldCounts() {
         engine.beforeCounting = () -> {
             throw new EngineException("a failing disk");
         };
@@ -192,7 +192,7 @@ class ReplacedContentTest {
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isEqualTo(NEW_KEYS);
     }
 
-    /** A watcher that is behind must hear that its history is gone, and not take it for empty. */
+    /** A lagging watcher must get a compaction error instead of an empty history. */
     @Test
     void noChangesAreLeftOut() {
         Future<?>[] read = new Future<?>[1];

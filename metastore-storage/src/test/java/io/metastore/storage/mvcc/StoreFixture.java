@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A store driven by one thread with strings: what the tests of this package talk to. */
+/** A single-threaded test wrapper around the store, with string keys and values. */
 final class StoreFixture {
     static final MvccConfig CONFIG = MvccConfig.DEFAULT.withCompaction(3, Duration.ZERO);
 
@@ -36,7 +36,7 @@ final class StoreFixture {
         mvcc = MvccStore.open(engine, config);
     }
 
-    /** Finds what a crash leaves: nothing that is written at a stop. */
+    /** Reopens the store without the writes of a clean shutdown. */
     void reopenAfterCrash() {
         mvcc = MvccStore.open(engine, CONFIG);
     }
@@ -69,7 +69,7 @@ final class StoreFixture {
         apply(txn -> txn.compact(revision));
     }
 
-    /** Does all erasing that is due. */
+    /** Runs all pending physical compactions. */
     void erase() {
         mvcc.compactor().runAll();
     }

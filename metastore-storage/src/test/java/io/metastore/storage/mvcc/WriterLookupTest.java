@@ -13,11 +13,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the writer asks the engine for, and that it is never answered with what was there before. */
+/** Checks which engine lookups the writer makes, and that it never sees a stale record. */
 class WriterLookupTest {
     private static final Key KEY = Key.of("a");
 
-    /** The buckets that were asked for a record. */
+    /** The bucket of each engine lookup. */
     private final List<Object> lookups = new ArrayList<>();
 
     private final StoreFixture store = new StoreFixture(observed(new MemoryEngine()));
@@ -33,7 +33,7 @@ class WriterLookupTest {
     }
 
     @Test
-    void aNewKeyThatIsComparedAndPutIsLookedForOnce() {
+    void compareAndPutOfNewKeyNeedsOneLookup() {
         lookups.clear();
 
         store.apply(txn -> {
@@ -68,9 +68,9 @@ class WriterLookupTest {
         store.apply(txn -> assertThat(txn.head(KEY)).isNull());
     }
 
-    /** Between two looks nothing is written but the mark. */
+    /** Only the compact revision is written between the two lookups. */
     @Test
-    void aKeyWhoseDeletionIsErasedBeginsAnew() {
+    void putAfterErasedTombstoneSupersedesNothing() {
         store.put("a", "1");
         store.delete("a");
         store.put("b", "1");
@@ -85,7 +85,7 @@ class WriterLookupTest {
     }
 
     @Test
-    void aReplacedContentIsSeenAtOnce(@TempDir Path directory) {
+    void writerSeesRestoredSnapshotImmediately(@TempDir Path directory) {
         Path checkpoint = directory.resolve("checkpoint");
         try (KvEngine other = new MemoryEngine()) {
             StoreFixture leader = new StoreFixture(other);

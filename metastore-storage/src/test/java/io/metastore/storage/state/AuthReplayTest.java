@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The same log gives the same users, roles, revisions and verdicts, however it is cut into batches and wherever a member was
- * stopped, started or given a snapshot.
+ * The same log yields the same users, roles, revisions and outcomes, regardless of batching, restarts and snapshot
+ * restores.
  */
 @Timeout(60)
 class AuthReplayTest {
@@ -71,7 +71,7 @@ class AuthReplayTest {
                 .isBetween(COMMANDS / 10L, COMMANDS * 9L / 10);
     }
 
-    /** In random batches, with a crash now and then that loses all since the last checkpoint. */
+    /** Replays the log in random batches, with occasional crashes back to the last checkpoint. */
     private AuthState replayed(List<Command> log, List<String> expected) {
         StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
         Path checkpoint = null;

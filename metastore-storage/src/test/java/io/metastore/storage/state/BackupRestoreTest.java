@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A state written as an etcd's database and read back is the same state in a new cluster. */
+/** A backup in etcd's snapshot format restores to the same state in a new cluster. */
 @Timeout(60)
 class BackupRestoreTest {
     private static final String VERSION = "3.7.0";
@@ -54,14 +54,14 @@ class BackupRestoreTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void aRestoredStateAnswersAsTheOneBefore(long seed) throws Exception {
+    void restoredStateServesTheSameReads(long seed) throws Exception {
         List<Entry> log = new RandomCommands(seed * 31).entries(400);
         try (Machine original = new Machine()) {
             if (seed % 2 == 0) {
                 original.state.store().compactor().start();
             }
             log.subList(0, 300).forEach(entry -> entry.commands().forEach(original::apply));
-            // What is applied while the backup is read is not in it.
+            // The backup excludes commands applied while it is streamed.
             long before = original.state.store().currentRevision();
             Path file = write(original, () -> {
                 original.apply(Commands.put("afterwards=1"));
@@ -83,7 +83,7 @@ class BackupRestoreTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void aRestoredStateGoesOnAsTheOneBefore(long seed) throws Exception {
+    void restoredStateAppliesLaterCommandsIdentically(long seed) throws Exception {
         List<Entry> log = new RandomCommands(seed * 37).entries(400);
         try (Machine original = new Machine()) {
             log.subList(0, 200).forEach(entry -> entry.commands().forEach(original::apply));
@@ -135,10 +135,10 @@ class BackupRestoreTest {
                 state.store().range(RangeQuery.fromRequest(request)).body().toByteArray());
     }
 
-    /** Files are laid out by it; compaction erases while one looks. */
+    /** The tracked size determines the backup's layout. Compaction runs concurrently with the checks. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void theAccountOfTheStoresSizeIsExact(long seed) throws Exception {
+    void trackedDatabaseSizeIsExact(long seed) throws Exception {
         try (Machine original = new Machine()) {
             original.state.store().compactor().start();
             for (Entry entry : new RandomCommands(seed * 41).entries(400)) {
@@ -173,9 +173,9 @@ class BackupRestoreTest {
         engine.write(batch);
     }
 
-    /** Early releases left out a byte of each tombstone; of enough of them that is more than a file has to spare. */
+    /** Early releases undercounted each tombstone by one byte, which can add up to more than a backup's spare space. */
     @Test
-    void anAccountOfAnEarlyReleaseIsMadeAnew() throws Exception {
+    void trackedSizeFromEarlyReleaseIsRecomputed() throws Exception {
         try (Machine original = new Machine()) {
             for (int i = 0; i < 20; i++) {
                 original.put("k" + i + "=v");
@@ -194,7 +194,7 @@ class BackupRestoreTest {
     }
 
     @Test
-    void aWrongAccountFailsOneBackupAndIsNotBelievedAgain() throws Exception {
+    void wrongTrackedSizeFailsOnlyTheFirstBackup() throws Exception {
         try (Machine original = new Machine()) {
             for (int i = 0; i < 20; i++) {
                 original.put("k" + i + "=" + "v".repeat(1000));
@@ -208,9 +208,9 @@ class BackupRestoreTest {
         }
     }
 
-    /** An etcd's database can hold keys that say they are. */
+    /** An etcd database can contain keys that reference a revoked lease. */
     @Test
-    void aKeyOfALeaseThatIsGoneIsAttachedWhenItIsPutWithTheSameIdAgain() throws Exception {
+    void keyOfMissingLeaseIsAttachedWhenPutWithTheSameLeaseId() throws Exception {
         try (Machine original = new Machine()) {
             original.applied(Commands.grant(7, 60));
             original.put("a=1 lease=7");
@@ -234,7 +234,7 @@ class BackupRestoreTest {
     }
 
     @Test
-    void usersRolesAndWhetherTheyCountComeBack() throws Exception {
+    void restoresUsersRolesAndAuthEnabledFlag() throws Exception {
         try (Machine original = new Machine()) {
             for (String change : List.of(
                     "user add root c2VjcmV0",
@@ -262,7 +262,7 @@ class BackupRestoreTest {
     }
 
     @Test
-    void aBumpMovesTheRevisionOnAndCompactsWhatIsBeforeIt() throws Exception {
+    void bumpAdvancesRevisionAndCompactsHistory() throws Exception {
         try (Machine original = new Machine()) {
             original.put("a=1");
             original.put("b=1");
@@ -290,7 +290,7 @@ class BackupRestoreTest {
     }
 
     @Test
-    void aStatusTellsLiveKeysAndTheNewestRevision() throws Exception {
+    void statusReportsLiveKeysAndNewestRevision() throws Exception {
         try (Machine original = new Machine()) {
             original.put("a=1");
             original.put("b=1");
@@ -307,9 +307,9 @@ class BackupRestoreTest {
         }
     }
 
-    /** A restored cluster is another, so nothing else reads them back. */
+    /** A restore creates a new cluster, so no other test reads the members back. */
     @Test
-    void membersAreToldAsAnEtcdTellsThem() throws Exception {
+    void membersAreWrittenInEtcdsFormat() throws Exception {
         List<String> told = new ArrayList<>();
         try (Machine original = new Machine()) {
             original.applied(new Command.FoundCluster(List.of(
@@ -346,7 +346,7 @@ class BackupRestoreTest {
     }
 
     @Test
-    void aRecordThatIsNoneIsRefused() throws Exception {
+    void malformedRecordIsRejected() throws Exception {
         try (Machine original = new Machine()) {
             original.put("abcdefghij=1");
             Path file = write(original, () -> {});

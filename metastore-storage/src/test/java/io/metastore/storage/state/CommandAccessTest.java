@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a command is refused for when it is applied: alice may read [r,s) and [b,d), and write [w,x) and [b,d). */
+/** Tests permission checks at apply time. Alice may read [r,s) and [b,d), and write [w,x) and [b,d). */
 @Timeout(30)
 class CommandAccessTest {
     private static final String SET_UP = "user add root h; user grant root root; user add alice h; role add r;"
@@ -70,7 +70,7 @@ class CommandAccessTest {
         // Permission comes before the lease is found missing.
         "z lease=9, false",
     })
-    void putNeedsItsKeyAndWhatItsLeaseHas(String put, boolean allowed) {
+    void putNeedsPermissionOnItsKeyAndItsLeasesKeys(String put, boolean allowed) {
         assertThat(refusal(alice, Commands.put(put))).isEqualTo(allowed ? null : EtcdError.PERMISSION_DENIED);
         assertThat(refusal(Caller.NOBODY, Commands.put(put))).isEqualTo(EtcdError.USER_EMPTY);
     }
@@ -85,7 +85,7 @@ class CommandAccessTest {
         "'>=b', false",
         "r1, false",
     })
-    void deleteNeedsTheWholeRange(String delete, boolean allowed) {
+    void deleteNeedsPermissionOnTheWholeRange(String delete, boolean allowed) {
         assertThat(refusal(alice, Commands.delete(delete))).isEqualTo(allowed ? null : EtcdError.PERMISSION_DENIED);
     }
 
@@ -106,24 +106,24 @@ class CommandAccessTest {
         "'then get [b,d), put b=1', true",
         "'then get [b,d\0), put b=1', false",
     })
-    void txnNeedsBothBranchesAndAllThatIsNested(String txn, boolean allowed) {
+    void txnNeedsPermissionForBothBranchesAndNestedTxns(String txn, boolean allowed) {
         assertThat(refusal(alice, Commands.txn(txn))).isEqualTo(allowed ? null : EtcdError.PERMISSION_DENIED);
     }
 
     @Test
-    void nothingInATxnNeedsNothing() {
+    void emptyTxnNeedsNoPermission() {
         assertThat(refusal(Caller.NOBODY, Commands.txn(""))).isNull();
     }
 
     @Test
-    void revokeNeedsTheKeysOfTheLease() {
+    void revokeNeedsPermissionOnAttachedKeys() {
         assertThat(refusal(alice, Commands.revoke(1))).isEqualTo(EtcdError.PERMISSION_DENIED);
         assertThat(refusal(alice, Commands.revoke(2))).isNull();
         assertThat(refusal(alice, Commands.revoke(3))).isNull();
         assertThat(refusal(root, Commands.revoke(1))).isNull();
     }
 
-    /** Attaching many keys to one lease would else read all that are there for each. */
+    /** Otherwise each put with a lease would read all keys already attached to it. */
     @ParameterizedTest(name = "{0}: {1}")
     @CsvSource({
         "b1 c1 c2, true, 0",
@@ -133,7 +133,7 @@ class CommandAccessTest {
         "b1 w1, true, 1",
         "b1 r1 w1, false, 1",
     })
-    void allKeysOfALeaseAreReadOnlyIfItsEndsDoNotTell(String attached, boolean allowed, int readings) {
+    void leaseKeysAreScannedOnlyIfFirstAndLastKeyDoNotDecide(String attached, boolean allowed, int readings) {
         List<Key> keys = Stream.of(attached.split(" ")).map(Key::of).toList();
         AtomicInteger read = new AtomicInteger();
         CommandAccess access = new CommandAccess(
@@ -150,7 +150,7 @@ class CommandAccessTest {
     }
 
     @Test
-    void whatTheRootRoleIsForIsForItOnly() {
+    void adminCommandsRequireRootRole() {
         for (Command command : List.of(
                 Commands.compact(2),
                 Commands.alarm(AlarmAction.ACTIVATE, 1, AlarmType.NOSPACE),
@@ -163,7 +163,7 @@ class CommandAccessTest {
     }
 
     @Test
-    void aLeaseIsGrantedToAnybodyWhoIsSomebody() {
+    void anyAuthenticatedUserMayGrantALease() {
         assertThat(refusal(alice, Commands.grant(8, 60))).isNull();
         assertThat(refusal(Caller.NOBODY, Commands.grant(9, 60))).isEqualTo(EtcdError.USER_EMPTY);
     }
@@ -177,12 +177,12 @@ class CommandAccessTest {
     }
 
     @Test
-    void commandFromBeforeAuthWasOnIsFromNobody() {
+    void commandProposedBeforeAuthEnableIsUnauthenticated() {
         assertThat(machine.rejected(Commands.put("w1=1"))).isEqualTo(EtcdError.USER_EMPTY);
     }
 
     @Test
-    void whatChangedSinceItWasAskedCounts() {
+    void staleAuthRevisionIsRejected() {
         change("role grant r write z");
 
         assertThat(refusal(alice, Commands.put("w1=1"))).isEqualTo(EtcdError.AUTH_OLD_REVISION);
@@ -204,14 +204,14 @@ class CommandAccessTest {
     }
 
     @Test
-    void anAlarmComesBeforeThePermission() {
+    void alarmsAreCheckedBeforePermissions() {
         machine.applied(Commands.alarm(AlarmAction.ACTIVATE, 1, AlarmType.NOSPACE));
 
         assertThat(refusal(alice, Commands.put("a=1"))).isEqualTo(EtcdError.NO_SPACE);
     }
 
     @Test
-    void tokenIsWhatWasAgreedAndTheIndexOfTheEntry() throws Exception {
+    void tokenCombinesReplicatedPartAndEntryIndex() throws Exception {
         Outcome.Applied loggedIn = machine.applied(new Command.LogIn("alice", "abc"));
 
         assertThat(AuthenticateResponse.parseFrom(loggedIn.body().toByteArray()).getToken())

@@ -118,7 +118,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void anEntryTellsItsOriginWithoutBeingRead() {
+    void readsOriginWithoutDecodingTheEntry() {
         byte[] entry = CommandCodec.encode(-7, Long.MIN_VALUE, List.of(new Command.NoOp()));
 
         assertThat(CommandCodec.originOf(ByteBuffer.wrap(entry))).isEqualTo(new EntryOrigin(-7, Long.MIN_VALUE));
@@ -129,7 +129,7 @@ class CommandCodecTest {
         return new Command.Asked(new Caller("root", 3), new Command.ChangeAuth(change));
     }
 
-    /** Whoever adds a command and forgets the list above would have it tested by nothing. */
+    /** A new command that is missing from the list above would go untested. */
     @Test
     void everyCommandIsInTheList() {
         List<Class<?>> listed = new ArrayList<>();
@@ -175,7 +175,7 @@ class CommandCodecTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void aCommandComesBackAsItWent(Command command) {
+    void commandRoundTrips(Command command) {
         assertThat(roundTrip(List.of(command))).containsExactly(command);
     }
 
@@ -187,7 +187,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void whatIsWrittenIsWhatProtobufWouldWrite() throws Exception {
+    void encodingMatchesProtobuf() throws Exception {
         byte[] entry = CommandCodec.encode(1, 2, commands());
 
         assertThat(LogEntry.parseFrom(entry).toByteArray()).isEqualTo(entry);
@@ -195,7 +195,7 @@ class CommandCodecTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void theSizeOfACommandIsKnownBeforehand(Command command) throws Exception {
+    void sizeOfMatchesEncodedSize(Command command) throws Exception {
         byte[] entry = CommandCodec.encode(1, 2, List.of(command));
 
         assertThat(CommandCodec.sizeOf(command))
@@ -209,9 +209,9 @@ class CommandCodecTest {
         assertThat(roundTrip(List.of(command))).containsExactly(command);
     }
 
-    /** Entries that hold nothing else are read in another way. */
+    /** Entries with only puts and transactions take the decoder's fast path. */
     @Test
-    void putsAndTransactionsAloneComeBackAsTheyWent() {
+    void putsAndTransactionsRoundTripOnFastPath() {
         List<Command> commands = List.of(
                 new Command.Put(Txns.put("a=1 lease=-5 prev")),
                 new Command.Put(Txns.put("_")),
@@ -263,13 +263,13 @@ class CommandCodecTest {
 
     @ParameterizedTest
     @MethodSource("foreignEntries")
-    void whatThisReleaseDoesNotKnowIsNeverSkipped(LogEntry entry) {
+    void entryWithUnknownContentIsRejected(LogEntry entry) {
         assertThatThrownBy(() -> decode(entry.toByteArray())).isInstanceOf(UnreadableEntryException.class);
     }
 
-    /** Else a permission of a few bytes would hold an entry of a MiB in memory. */
+    /** Otherwise a permission of a few bytes could keep a 1 MiB entry in memory. */
     @Test
-    void valuesAreNotCopiedOutOfAnEntryButWhatARoleKeepsIs() {
+    void valuesAliasTheEntryButPermissionsAreCopied() {
         List<Command> commands = List.of(
                 new Command.Put(Txns.put("a=1")),
                 new Command.ChangeAuth(AuthChanges.of("role add r")),
@@ -290,7 +290,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void anEntryThatIsNoneIsRefused() {
+    void truncatedOrEmptyEntryIsRejected() {
         byte[] entry = CommandCodec.encode(1, 2, commands());
         byte[] cut = Arrays.copyOf(entry, entry.length / 2);
 

@@ -8,7 +8,7 @@ import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 
-/** Commands as one writes them down; keys and values as in {@link Txns}. */
+/** Builds commands for tests. Keys and values use the syntax of {@link Txns}. */
 final class Commands {
 
     private Commands() {}

@@ -19,7 +19,7 @@ class DeletionBoundTest {
 
     private final Machine machine = new Machine();
     private final MvccStore store = machine.state.store();
-    /** Has memory for some thousand. */
+    /** Allows deleting a few thousand keys. */
     private final DeletionBound small = new DeletionBound(store, 6 << 20);
 
     @BeforeEach
@@ -39,7 +39,7 @@ class DeletionBoundTest {
     }
 
     @Test
-    void whatIsDeletedAtOnceMustFitTheHeap() {
+    void deletedRangeMustFitTheHeap() {
         assertThat(small.share(Txns.delete(">=k"))).isGreaterThan(1);
         assertThat(small.share(Txns.delete("[k0000,k4000)"))).isBetween(0.5, 1.0);
         assertThat(small.share(Txns.delete("[k0000,k4000) prev"))).isBetween(0.75, 1.5);
@@ -49,7 +49,7 @@ class DeletionBoundTest {
     }
 
     @Test
-    void aTransactionIsAsLargeAsAllThatItMayDelete() {
+    void txnCostsTheDeletesOfItsLargerBranch() {
         double half = small.share(Txns.delete("[k0000,k4000)"));
 
         assertThat(small.share(Txns.txn("then delete [k0000,k4000), txn{then delete [k0000,k4000)}")))
@@ -60,7 +60,7 @@ class DeletionBoundTest {
     }
 
     @Test
-    void aTransactionThatNamesEverythingAgainAndAgainIsNotLookedThrough() {
+    void estimateStopsEarlyForRepeatedFullDeletes() {
         String everything = String.join(", ", Collections.nCopies(100, "delete >=k"));
 
         assertThat(small.share(Txns.txn("then txn{then " + everything + "}"))).isInfinite();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Writes whose answers one member has memory for and another has not. */
+/** Tests writes whose responses fit one member's memory limit but not another's. */
 @Timeout(30)
 class LargeAnswerTest {
     private static final int KEYS = 12;
@@ -58,7 +58,7 @@ class LargeAnswerTest {
 
     @ParameterizedTest
     @MethodSource("writes")
-    void aWriteTakesEffectAlsoWhereItsAnswerDoesNotFit(Command write) {
+    void writeTakesEffectEvenIfResponseIsTooLarge(Command write) {
         assertThat(large.apply(write)).isInstanceOf(Outcome.Applied.class);
         Outcome outcome = small.apply(write);
 
@@ -71,7 +71,7 @@ class LargeAnswerTest {
     }
 
     @Test
-    void whatIsLeftOutOfAnAnswerTakesNoRoomInIt() {
+    void omittedKeysDoNotCountTowardsResponseLimit() {
         String newest = "then put l=1, get [k,l) limit=1 order=2 target=3";
 
         assertThat(small.txn(newest)).isEqualTo(large.txn(newest));

@@ -38,7 +38,7 @@ class LeaseBoundTest {
     }
 
     @Test
-    void noLeaseIsLookedAtWhereAllKeysWouldFit() {
+    void skipsLeaseLookupIfWholeKeyspaceFits() {
         assertThat(new LeaseBound(machine.state, 1 << 30).hasManyKeys(1)).isFalse();
     }
 }

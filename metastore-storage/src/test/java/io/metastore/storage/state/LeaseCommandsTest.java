@@ -26,7 +26,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void aGrantAnswersWithIdAndTtlAndTakesNoRevision() {
+    void grantReturnsIdAndTtlWithoutNewRevision() {
         Outcome.Applied granted = machine.applied(Commands.grant(7, 60));
 
         assertThat(Machine.answer(granted, LeaseGrantResponse.newBuilder()))
@@ -94,7 +94,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void whatABatchAttachesItCanRevoke() {
+    void revokeDeletesKeysAttachedInTheSameBatch() {
         StateMachine state = machine.state;
         state.apply(Commands.grant(7, 60), Machine.INDEX, Machine.TERM);
         state.apply(Commands.put("a lease=7"), Machine.INDEX, Machine.TERM);
@@ -112,7 +112,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void expiredLeasesEndInOneCommandButEachInItsOwnRevision() {
+    void oneCommandRevokesExpiredLeasesInSeparateRevisions() {
         for (long id = 1; id <= 3; id++) {
             machine.applied(Commands.grant(id, 60));
         }
@@ -129,7 +129,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void whatALeaderOfAnotherTermCountedEndsNothing() {
+    void expiryFromAnotherTermRevokesNothing() {
         machine.applied(Commands.grant(1, 60));
         machine.put("a lease=1");
 
@@ -139,7 +139,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void aCheckpointIsKeptAndAnUnknownLeasePassedOver() {
+    void checkpointIsStoredAndUnknownLeaseIsSkipped() {
         machine.applied(Commands.grant(1, 600));
 
         machine.applied(Commands.checkpoint(1, 400));
@@ -150,7 +150,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void leasesAndTheirKeysSurviveAStart() {
+    void leasesAndTheirKeysSurviveRestart() {
         machine.applied(Commands.grant(1, 600));
         machine.applied(Commands.checkpoint(1, 400));
         machine.put("a lease=1");
@@ -163,7 +163,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void listenersHearOfPublishedChangesInTheirOrder() {
+    void listenersReceivePublishedChangesInOrder() {
         List<String> heard = new ArrayList<>();
         machine.applied(Commands.grant(9, 9));
         machine.state.leases().addListener(new LeaseListener() {

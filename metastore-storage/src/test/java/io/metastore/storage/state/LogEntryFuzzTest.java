@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Any bytes are refused as an entry of the log, or are commands that come back as they went. */
+/** Arbitrary bytes are either rejected as a log entry or decode to commands that round-trip. */
 class LogEntryFuzzTest {
 
     static Stream<byte[]> seeds() {

@@ -21,15 +21,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A state machine on the heap whose every command is a batch of its own, and which answers as a server would. */
+/** An in-memory state machine that commits each command separately and builds responses as a server would. */
 final class Machine implements AutoCloseable {
     static final long TERM = 2;
-    /** Of the entry that a command says it comes from; nothing but a token depends on it. */
+    /** The log index passed with each command. Only auth tokens depend on it. */
     static final long INDEX = 7;
 
     final KvEngine engine = new MemoryEngine();
     final StateMachine state;
-    /** What listeners heard, such as "PUT a@2.0". */
+    /** The events that the listener received, such as "PUT a@2.0". */
     final List<String> events = new ArrayList<>();
 
     private long index;
@@ -81,7 +81,7 @@ final class Machine implements AutoCloseable {
         return (DeleteRangeResponse) answer(applied(Commands.delete(text)), DeleteRangeResponse.newBuilder());
     }
 
-    /** Past the log if it only reads. */
+    /** Runs a transaction, bypassing the log if it is read-only. */
     TxnResponse txn(String text) {
         TxnRequest request = Txns.txn(text);
         Outcome.Applied applied = TxnKind.isReadOnly(request)

@@ -35,7 +35,7 @@ class MemberChangesTest {
     }
 
     @Test
-    void aClusterIsFoundedOnce() {
+    void initialMembersAreRecordedOnce() {
         found();
         machine.applied(new Command.FoundCluster(List.of(member(3, "c", false))));
 
@@ -43,7 +43,7 @@ class MemberChangesTest {
     }
 
     @Test
-    void publishingSaysNothingOfPeerUrlsAndLearners() {
+    void publishKeepsPeerUrlsAndLearnerStatus() {
         found();
         machine.applied(new Command.AddMember(member(3, "", true), 1));
 
@@ -54,7 +54,7 @@ class MemberChangesTest {
     }
 
     @Test
-    void whatCannotBeAddedIsRefused() {
+    void invalidMemberAddIsRejected() {
         found();
 
         assertThat(machine.rejected(new Command.AddMember(member(1, "", false), 1)))
@@ -68,7 +68,7 @@ class MemberChangesTest {
     }
 
     @Test
-    void whoIsRemovedDoesNotComeBack() {
+    void removedMemberCannotRejoin() {
         found();
         machine.applied(new Command.RemoveMember(2));
 
@@ -80,7 +80,7 @@ class MemberChangesTest {
     }
 
     @Test
-    void peerUrlsAreOfOneMemberOnly() {
+    void peerUrlsMustBeUnique() {
         found();
 
         assertThat(machine.rejected(new Command.UpdateMember(1, b.peerUrls()))).isEqualTo(EtcdError.PEER_URL_EXIST);
@@ -101,7 +101,7 @@ class MemberChangesTest {
     }
 
     @Test
-    void whoIsKeptAloneVotes() {
+    void soleRemainingMemberBecomesVoter() {
         found();
         machine.applied(new Command.AddMember(member(3, "c", true), 1));
 

@@ -35,8 +35,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The replicated state as one would write it without a thought for speed or disks: whole messages, a copy of all keys per
- * revision. Written from etcd's rules and not from our code, it is what that code is compared with.
+ * A naive reference model of the replicated state, with whole messages and a copy of all keys per revision. It is
+ * derived from etcd's rules, not from the code under test.
  */
 final class ModelState {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -46,7 +46,7 @@ final class ModelState {
     private NavigableMap<ByteString, KeyValue> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     private final Map<Long, NavigableMap<ByteString, KeyValue>> history = new HashMap<>();
     final Map<Long, List<String>> events = new HashMap<>();
-    /** Id to granted and remaining seconds. */
+    /** Maps a lease ID to its granted and remaining TTL in seconds. */
     final NavigableMap<Long, List<Long>> leases = new TreeMap<>();
 
     final TreeSet<String> alarms = new TreeSet<>();
@@ -69,7 +69,7 @@ final class ModelState {
         history.put(1L, copyOfKeys());
     }
 
-    /** The answer, or an {@link EtcdError}. */
+    /** Returns the response, or an {@link EtcdError}. */
     Object apply(Command command, long term) {
         try {
             checkAlarms(command);

@@ -18,8 +18,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * A log of all kinds of commands from a seed: on few keys and leases so that they meet, valid and not, but none that would
- * have been refused before it was proposed.
+ * Generates a seeded log of all command types, on few keys and leases so that commands conflict. Commands may fail at
+ * apply time, but all pass the checks made before proposing.
  */
 final class RandomCommands {
     private static final int MAX_DEPTH = 3;
@@ -27,7 +27,7 @@ final class RandomCommands {
     private final Random random;
     private long revisionAbout = 1;
 
-    /** An entry of the log: its term, and what it says. */
+    /** A log entry with its commands. */
     record Entry(long index, long term, List<Command> commands) {}
 
     RandomCommands(long seed) {
@@ -91,7 +91,7 @@ final class RandomCommands {
         };
     }
 
-    /** Disarmed more often than raised, so that most commands are not refused for it. */
+    /** Deactivates alarms more often than it activates them, so that alarms reject few commands. */
     private Command alarm() {
         AlarmAction action =
                 switch (random.nextInt(8)) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The same log leads to the same state, one entry at a time or in batches, stopped and started anywhere. */
+/** The same log yields the same state, regardless of batching and restarts. */
 class ReplayTest {
 
     @TempDir

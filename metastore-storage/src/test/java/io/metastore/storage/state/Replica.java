@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's state in a simulated group: takes entries, crashes back to what was last flushed, takes over another
- * member's state. Remembers each entry's answers as messages, and what its watchers would have been told per revision.
+ * A simulated member that applies entries, crashes back to its last flush and installs snapshots from peers. It records
+ * the responses per entry and the watch events per revision.
  */
 final class Replica implements AutoCloseable {
     private final Supplier<KvEngine> engines;
@@ -47,8 +47,8 @@ final class Replica implements AutoCloseable {
     }
 
     /**
-     * @param config which nobody must be able to tell
-     * @param erases whether compactions erase, which nobody must be able to tell either
+     * @param config must not affect any result
+     * @param erases whether physical compaction runs, which must not affect any result either
      */
     Replica(Supplier<KvEngine> engines, MvccConfig config, Path directory, boolean erases) {
         this.engines = engines;
@@ -76,7 +76,7 @@ final class Replica implements AutoCloseable {
         return state.appliedIndex();
     }
 
-    /** The answers to an entry, null if this replica never applied it. */
+    /** The responses to an entry; null if this replica never applied it. */
     @Nullable
     List<Object> answersTo(long index) {
         return answers.get(index);
@@ -87,7 +87,7 @@ final class Replica implements AutoCloseable {
         return events.get(revision);
     }
 
-    /** One batch; entries that the state holds are skipped, as raft does. */
+    /** Applies one batch. Like Raft, it skips entries that are already applied. */
     void apply(List<Entry> batch) {
         long last = state.appliedIndex();
         for (Entry entry : batch) {
@@ -130,7 +130,7 @@ final class Replica implements AutoCloseable {
                         .toByteArray()));
     }
 
-    /** What is written by now survives a crash. */
+    /** Makes all writes so far survive a crash. */
     void flush() {
         flushed = save();
     }
@@ -162,7 +162,7 @@ final class Replica implements AutoCloseable {
         engine.close();
     }
 
-    /** A replayed entry must be answered as the first time. */
+    /** A replayed entry must produce the same result as the first time. */
     private static <T> void remember(Map<Long, T> known, long key, T value) {
         T before = known.put(key, value);
         if (before != null) {

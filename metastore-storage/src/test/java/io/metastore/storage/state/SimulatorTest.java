@@ -26,9 +26,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three replicas take the same log: in batches cut differently, with crashes back to the last flush and replay, with
- * states handed from one to another, with and without the erasing of compacted history, with other settings. Whatever
- * happens, equal index means equal state, equal to the naive model's; and every answer and every event is the model's.
+ * Three replicas apply the same log with different batching, crashes and replay, snapshot installs, settings, and with
+ * or without physical compaction. At each index their state, responses and events must match the naive model's.
  */
 class SimulatorTest {
     private static final int REPLICAS = 3;
@@ -46,14 +45,14 @@ class SimulatorTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Timeout(60)
-    void replicasAgreeWhateverHappensToThem(long seed) throws IOException {
+    void replicasAgreeDespiteCrashesAndSnapshots(long seed) throws IOException {
         new Simulation(seed, 250, MemoryEngine::new).run();
     }
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1001, 1002, 1003})
     @Timeout(60)
-    void soDoReplicasOnRocksDb(long seed) throws IOException {
+    void replicasAgreeOnRocksDb(long seed) throws IOException {
         new Simulation(seed, 200, this::rocks).run();
     }
 
@@ -61,7 +60,7 @@ class SimulatorTest {
     @ValueSource(longs = {2001})
     @Tag("slow")
     @Timeout(600)
-    void andInALongLife(long seed) throws IOException {
+    void replicasAgreeOverALongLog(long seed) throws IOException {
         new Simulation(seed, 50_000, MemoryEngine::new).run();
     }
 
@@ -123,7 +122,7 @@ class SimulatorTest {
             check(replica);
         }
 
-        /** Entries the replica holds already may come again. */
+        /** Applies a random batch, which may repeat entries that are already applied. */
         private void applySome(Replica replica) {
             int applied = (int) replica.appliedIndex();
             int from = Math.max(0, applied - (random.nextInt(10) == 0 ? random.nextInt(10) : 0));

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** All that members must agree on, to be compared between them and with the model. */
+/** The replicated state, summarized for comparison between members and with the model. */
 record StateDigest(
         long revision,
         long compactedRevision,
@@ -56,8 +56,8 @@ record StateDigest(
     }
 
     /**
-     * Hashes over all that is stored, as far as they must not depend on how far a compaction has erased: etcd's HashKV
-     * does when nothing is alive, and at the compact revision itself.
+     * The hashes that must not depend on compaction progress. Omits etcd's HashKV where it does: without live keys, and
+     * at the compact revision itself.
      */
     static List<Integer> hashesOf(StateMachine state) {
         long revision = state.store().currentRevision();

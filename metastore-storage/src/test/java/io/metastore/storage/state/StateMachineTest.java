@@ -69,7 +69,7 @@ class StateMachineTest {
     }
 
     @Test
-    void anEntryWithoutCommandsMovesTheMarkOnly() {
+    void emptyEntryOnlyAdvancesAppliedIndex() {
         machine.state.commit(1, 1);
 
         assertThat(machine.state.appliedIndex()).isOne();
@@ -86,7 +86,7 @@ class StateMachineTest {
     }
 
     @Test
-    void everythingIsThereAfterAStart() {
+    void stateSurvivesRestart() {
         machine.put("a=1");
         machine.applied(Commands.alarm(AlarmAction.ACTIVATE, 5, AlarmType.CORRUPT));
         machine.applied(new Command.PublishMember(MEMBER));
@@ -133,7 +133,7 @@ class StateMachineTest {
     }
 
     @Test
-    void aCopyIsNotMadeInTheMiddleOfABatch(@TempDir Path directory) {
+    void saveAndLoadAreRejectedDuringABatch(@TempDir Path directory) {
         machine.state.apply(Commands.put("a=1"), 1, 1);
 
         assertThatThrownBy(() -> machine.state.saveTo(directory.resolve("x")))
@@ -144,9 +144,9 @@ class StateMachineTest {
 
     // Defragmentation
 
-    /** In a large store the engine is busy with it for minutes. */
+    /** Defragmenting a large store takes minutes. */
     @Test
-    void aDefragmentationHoldsUpNoWrite() throws Exception {
+    void defragmentationDoesNotBlockWrites() throws Exception {
         CountDownLatch busy = new CountDownLatch(1);
         CountDownLatch written = new CountDownLatch(1);
         KvEngine memory = new MemoryEngine();
@@ -193,7 +193,7 @@ class StateMachineTest {
                 "checkpoint            |          |",
                 "member                |          |",
             })
-    void anAlarmRefusesWhatItIsAbout(String text, EtcdError withNoSpace, EtcdError withCorrupt) {
+    void alarmRejectsAffectedCommands(String text, EtcdError withNoSpace, EtcdError withCorrupt) {
         machine.applied(Commands.grant(1, 60));
         Command command = command(text);
 
@@ -225,7 +225,7 @@ class StateMachineTest {
     }
 
     @Test
-    void anAlarmIsAnsweredWithWhatItChanged() {
+    void alarmResponseListsAffectedAlarms() {
         assertThat(alarms(AlarmAction.ACTIVATE, 5, AlarmType.NONE)).isEmpty();
         assertThat(alarms(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE)).containsExactly(alarm(5, AlarmType.NOSPACE));
         assertThat(alarms(AlarmAction.ACTIVATE, 5, AlarmType.NOSPACE)).containsExactly(alarm(5, AlarmType.NOSPACE));
@@ -240,7 +240,7 @@ class StateMachineTest {
     }
 
     @Test
-    void anAlarmOfATypeThatNobodyKnowsIsNone() {
+    void unknownAlarmTypeOrActionIsIgnored() {
         Command raise = new Command.Alarm(AlarmRequest.newBuilder()
                 .setAction(AlarmAction.ACTIVATE)
                 .setAlarmValue(9)
@@ -275,14 +275,14 @@ class StateMachineTest {
                 "then put a, txn{then put b else put c, put d}       | 771",
                 "then get a, delete b                                | 0",
             })
-    void aTxnCostsWhatItsDearerBranchPuts(String text, long cost) {
+    void txnSpaceCostIsThatOfItsLargerBranch(String text, long cost) {
         TxnRequest txn = Txns.txn(text);
 
         assertThat(new Command.Txn(txn).spaceCost()).isEqualTo(cost);
     }
 
     @Test
-    void onlyWhatGrowsNeedsSpace() {
+    void onlyPutsAndGrantsNeedQuota() {
         machine.put("a=1");
         Quota full = machine.state.quota(1);
 
@@ -296,7 +296,7 @@ class StateMachineTest {
     }
 
     @Test
-    void theQuotaIsReachedWhenSizeAndCostAre() {
+    void quotaRejectsWhenSizePlusCostReachesIt() {
         long size = machine.state.dbSize();
         Command put = Commands.put("a=1"); // 258
 

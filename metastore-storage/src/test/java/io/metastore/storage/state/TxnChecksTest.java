@@ -59,7 +59,7 @@ class TxnChecksTest {
                 "then delete [a,c), delete [c,e), put c                | DUPLICATE_KEY",
                 "then delete [a,b), delete [c,d), put b                |",
             })
-    void aKeyChangesOnceInABranchAsFarAsEtcdLooks(String txn, EtcdError expected) {
+    void detectsDuplicateKeysLikeEtcd(String txn, EtcdError expected) {
         expect(() -> TxnChecks.check(Txns.txn(txn), MAX_OPS), expected);
     }
 
@@ -92,19 +92,19 @@ class TxnChecksTest {
 
     @ParameterizedTest
     @CsvSource({"128, 0, 0,", "0, 128, 0,", "0, 0, 128,", "128, 128, 128,"})
-    void asManyAsAllowedPass(int compares, int successes, int failures, EtcdError none) {
+    void acceptsTxnAtOperationLimit(int compares, int successes, int failures, EtcdError none) {
         expect(() -> TxnChecks.check(wide(compares, successes, failures), MAX_OPS), none);
     }
 
     @ParameterizedTest
     @CsvSource({"129, 0, 0", "0, 129, 0", "0, 0, 129", "1, 1, 129"})
-    void oneMoreIsTooMany(int compares, int successes, int failures) {
+    void rejectsTxnAboveOperationLimit(int compares, int successes, int failures) {
         expect(() -> TxnChecks.check(wide(compares, successes, failures), MAX_OPS), EtcdError.TOO_MANY_OPS);
     }
 
     @ParameterizedTest
     @CsvSource({"28, 0,", "27, 0,", "29, 0, TOO_MANY_OPS", "28, 1, TOO_MANY_OPS", "20, 8,", "20, 9, TOO_MANY_OPS"})
-    void aNestedTxnMayHaveWhatItsParentsLeave(int nested, int nestedInThat, EtcdError expected) {
+    void nestedTxnGetsRemainingOperationLimit(int nested, int nestedInThat, EtcdError expected) {
         TxnRequest.Builder inner = wide(0, nested - (nestedInThat > 0 ? 1 : 0), 0).toBuilder();
         if (nestedInThat > 0) {
             inner.addSuccess(op(wide(nestedInThat, 0, 0)));
@@ -116,7 +116,7 @@ class TxnChecksTest {
     }
 
     @Test
-    void depthHasABoundOfItsOwn() {
+    void nestingDepthHasItsOwnLimit() {
         expect(() -> TxnChecks.check(deep(TxnChecks.MAX_DEPTH), 1_000_000), null);
         expect(() -> TxnChecks.check(deep(TxnChecks.MAX_DEPTH + 1), 1_000_000), EtcdError.TOO_MANY_OPS);
     }
@@ -145,7 +145,7 @@ class TxnChecksTest {
                 "then nothing                              | false | false",
                 "if version(a)=0                           | true  | true",
             })
-    void onlyRangesMakeARead(String text, boolean readOnly, boolean serializable) {
+    void txnIsReadOnlyIfItHasOnlyRanges(String text, boolean readOnly, boolean serializable) {
         TxnRequest txn = Txns.txn(text);
 
         assertThat(TxnKind.isReadOnly(txn)).isEqualTo(readOnly);

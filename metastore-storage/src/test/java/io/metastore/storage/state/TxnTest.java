@@ -95,7 +95,7 @@ class TxnTest {
         "0, 9, true, true", // a relation nobody knows holds
         "3, 9, true, false", // but a value that isn't there never compares
     })
-    void numbersNobodyKnowsAreReadAsEtcdReadsThem(int target, int relation, boolean forKey, boolean forNone) {
+    void unknownCompareEnumsBehaveAsInEtcd(int target, int relation, boolean forKey, boolean forNone) {
         assertThat(holds(compare("a", target, relation))).isEqualTo(forKey);
         assertThat(holds(compare("zzz", target, relation))).isEqualTo(forNone);
     }
@@ -156,7 +156,7 @@ class TxnTest {
     }
 
     @Test
-    void theHeaderOfANestedTxnIsThereAndEmpty() {
+    void nestedTxnHeaderIsPresentAndEmpty() {
         TxnResponse nested = machine.txn("then txn{then put c}").getResponses(0).getResponseTxn();
 
         assertThat(nested.hasHeader()).isTrue();
@@ -164,7 +164,7 @@ class TxnTest {
     }
 
     @Test
-    void eachAnswerHasTheRevisionAtItsPlace() {
+    void eachResponseHasTheRevisionAfterItsOperation() {
         assertThat(machine.txn("then get zzz, delete zzz, put c, get zzz, delete zzz, txn{then get zzz}"))
                 .isEqualTo(txn(5, true)
                         .addResponses(op(range(4)))
@@ -181,7 +181,7 @@ class TxnTest {
     }
 
     @Test
-    void readsSeeWhatTheTxnHasDoneAndHistoryAsItWas() {
+    void readsSeeEarlierTxnWritesAndUnchangedHistory() {
         TxnResponse response = machine.txn("then put a=3 prev, get a rev=2, get a, delete a prev, get a");
 
         assertThat(response.getResponses(0).getResponsePut().getPrevKv().getValue())
@@ -221,21 +221,21 @@ class TxnTest {
     }
 
     @Test
-    void aPutCannotKeepWhatAnotherOperationCreates() {
+    void ignoreValueRejectsKeyCreatedInTheSameTxn() {
         assertThat(machine.rejected(Commands.txn("then txn{then put c=1}, put c ignore_value")))
                 .isEqualTo(EtcdError.KEY_NOT_FOUND);
     }
 
-    /** A real etcd stops with a panic here. */
+    /** This request makes etcd panic. */
     @Test
-    void aPutThatKeepsWhatTheTxnHasDeletedKeepsNothing() {
+    void ignoreValueAndLeaseKeepNothingAfterDeleteInTheSameTxn() {
         machine.txn("then delete >=a, put a ignore_value ignore_lease");
 
         assertThat(machine.get("a").getKvs(0)).isEqualTo(kv("a", "", 5, 5, 1));
     }
 
     @Test
-    void aKeyPutAndDeletedInOneRevisionIsGoneAndSeenTwice() {
+    void putAndDeleteInOneRevisionRemoveKeyAndEmitTwoEvents() {
         machine.events.clear();
         machine.txn("then txn{then put c=1}, txn{then delete c}");
 
@@ -259,7 +259,7 @@ class TxnTest {
     }
 
     @Test
-    void aReadOnlyTxnReadsPastTheLog() {
+    void readOnlyTxnBypassesTheLog() {
         long index = machine.state.appliedIndex();
 
         assertThat(machine.txn("if value(a)=2 then get a, get b rev=3, get >=a count"))

@@ -15,8 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Requests as one writes them down: {@code if version(a)=0, mod([b,d))<7 then put a=1 lease=5 prev, delete >=x, txn{…}
- * else get a rev=3}.
+ * Parses requests from text: {@code if version(a)=0, mod([b,d))<7 then put a=1 lease=5 prev, delete >=x, txn{…} else
+ * get a rev=3}.
  */
 final class Txns {
     private static final Pattern COMPARE =
@@ -170,7 +170,7 @@ final class Txns {
         return keys.startsWith("[") ? key(keys.substring(keys.indexOf(',') + 1, keys.length() - 1)) : ByteString.EMPTY;
     }
 
-    /** An underscore is no key at all. */
+    /** An underscore stands for the empty key. */
     private static ByteString key(String text) {
         return text.equals("_") ? ByteString.EMPTY : bytes(text);
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A fresh store and the answers a real etcd gives to the same requests, in the same order. */
+/** Compares a fresh store's responses with etcd's for the same sequence of requests. */
 @Timeout(30)
 class WorkedVectorsTest {
     private final Machine machine = new Machine();
@@ -29,7 +29,7 @@ class WorkedVectorsTest {
     }
 
     @Test
-    void aStoreLivesAsEtcdsDoes() {
+    void requestSequenceMatchesEtcd() {
         assertThat(machine.put("a=1")).isEqualTo(put(2));
         assertThat(machine.put("a=2 prev"))
                 .isEqualTo(put(3).toBuilder().setPrevKv(kv("a", "1", 2, 2, 1)).build());
@@ -72,7 +72,7 @@ class WorkedVectorsTest {
     }
 
     @Test
-    void compactingNothingWorksOnce() {
+    void compactionToZeroSucceedsOnce() {
         assertThat(machine.rejected(Commands.compact(-1))).isEqualTo(EtcdError.COMPACTED);
         assertThat(machine.applied(Commands.compact(0)).revision()).isEqualTo(1);
         assertThat(machine.rejected(Commands.compact(0))).isEqualTo(EtcdError.COMPACTED);
@@ -89,7 +89,7 @@ class WorkedVectorsTest {
     }
 
     @Test
-    void aRevokedLeaseTakesItsKeysInOneRevisionAndInTheirOrder() {
+    void revokeDeletesKeysInOrderAndInOneRevision() {
         machine.applied(Commands.grant(7, 60));
         machine.put("e lease=7");
         long revision = machine.put("d lease=7").getHeader().getRevision();
@@ -103,7 +103,7 @@ class WorkedVectorsTest {
     }
 
     @Test
-    void ignoreValueAndLeaseKeepWhatThereWas() {
+    void ignoreValueAndIgnoreLeaseKeepPreviousFields() {
         machine.applied(Commands.grant(7, 60));
         machine.put("a=1 lease=7");
         machine.put("a ignore_value");
@@ -120,7 +120,7 @@ class WorkedVectorsTest {
     }
 
     @Test
-    void aDeletedRangeComesBackInKeyOrder() {
+    void deleteRangeReturnsPrevKvsInKeyOrder() {
         machine.put("c=3");
         machine.put("a=1");
         machine.put("b=2");

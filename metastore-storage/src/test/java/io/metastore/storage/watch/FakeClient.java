@@ -47,7 +47,7 @@ final class FakeClient implements WatchSubscriber {
         return this;
     }
 
-    /** Reads so many responses more; what it may read comes when the lane has its turn. */
+    /** Accepts this many more responses, which arrive when the lane next runs. */
     void reads(long responses) {
         mayRead = responses;
         lane.execute(stream::drain);
@@ -97,7 +97,7 @@ final class FakeClient implements WatchSubscriber {
         return received;
     }
 
-    /** What came since the last call. */
+    /** The responses received since the last call. */
     List<WatchResponse> news() {
         List<WatchResponse> news = List.copyOf(received.subList(taken, received.size()));
         taken = received.size();

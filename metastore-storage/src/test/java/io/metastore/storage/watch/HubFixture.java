@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
-/** A hub over a model history whose threads make their turns when the test says so. */
+/** A watch hub over a model history, with executors that the test runs manually. */
 final class HubFixture {
     final ModelHistory history = new ModelHistory();
     final Turns turns = new Turns();
@@ -29,13 +29,13 @@ final class HubFixture {
         return new FakeClient(lane).connect(hub);
     }
 
-    /** One published transaction, of which everybody has heard. */
+    /** Publishes one transaction and runs all pending tasks. */
     void write(String operations) {
         writeBatch(operations);
         settle();
     }
 
-    /** Several transactions in one batch; nobody has heard of it yet. */
+    /** Publishes several transactions as one batch, without running the lanes. */
     void writeBatch(String... transactions) {
         List<Change> changes = new ArrayList<>();
         for (String operations : transactions) {
@@ -45,7 +45,7 @@ final class HubFixture {
         hub.published(history.written(), changes);
     }
 
-    /** A state that comes by snapshot: the hub sees no changes. */
+    /** Simulates a snapshot install, for which the hub receives no changes. */
     void install(String... transactions) {
         for (String operations : transactions) {
             history.write(operations);
@@ -76,7 +76,7 @@ final class HubFixture {
         return range("\0", "\0");
     }
 
-    /** Responses as a line each, in the words {@code "0 h 4: PUT a@3=1 (was 0), DELETE b@4"}. */
+    /** Formats each response as a line, such as {@code "0 h 4: PUT a@3=1 (was 0), DELETE b@4"}. */
     static List<String> lines(List<WatchResponse> responses) {
         return responses.stream().map(HubFixture::line).toList();
     }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** A history that a reader can check by eye: all changes in a list. */
+/** A naive history that keeps all changes in a list. */
 final class ModelHistory implements WatchHistory {
     private final List<Change> changes = new ArrayList<>();
     private final Map<Key, KeyValue> live = new HashMap<>();
@@ -22,7 +22,7 @@ final class ModelHistory implements WatchHistory {
     private int readings;
     private int previousValues;
 
-    /** One transaction, in the words {@code "put a 1, del b"}; its revision is not published yet. */
+    /** Writes one transaction, such as {@code "put a 1, del b"}, without publishing its revision. */
     List<Change> write(String operations) {
         List<Change> made = new ArrayList<>();
         for (String operation : operations.split(", ", -1)) {
@@ -75,7 +75,7 @@ final class ModelHistory implements WatchHistory {
         return readings;
     }
 
-    /** How many values before a change were read. */
+    /** The number of previous values read. */
     int previousValues() {
         return previousValues;
     }

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executor;
 
-/** A hub whose every step is drawn from a seed, and the check of what its clients received. */
+/** Drives a watch hub with seeded random steps and verifies the responses that its clients receive. */
 final class RandomHub {
     private static final String[] KEYS = {"a", "b", "ba", "bb", "c", "d"};
 
@@ -123,7 +123,7 @@ final class RandomHub {
         });
     }
 
-    /** Publication and what the hub is told of it are two turns: lanes may come between. */
+    /** Publishing and notifying the hub are separate steps, so lanes may run between them. */
     private void writeBatch() {
         List<Change> changes = new ArrayList<>();
         int size = random.nextInt(10) == 0 ? 30 : 1 + random.nextInt(3);
@@ -133,7 +133,7 @@ final class RandomHub {
             }
             history.publish(history.written());
             long revision = history.written();
-            // First in line: the apply thread does nothing else in between.
+            // The apply thread notifies the hub before it runs any other task.
             if (random.nextBoolean()) {
                 hub.published(revision, changes);
             } else {
@@ -252,7 +252,7 @@ final class RandomHub {
         assertThat(hub.pendingBytes()).isZero();
     }
 
-    /** The promises of one watch, checked against the history. */
+    /** Checks the guarantees of one watch against the history. */
     private record WatchChecker(ModelHistory history, Watch watch) {
 
         void check(List<WatchResponse> responses) {
@@ -304,7 +304,7 @@ final class RandomHub {
             }
         }
 
-        /** Whoever hears a bookmark has everything up to it. */
+        /** Checks that all events up to a progress notification's revision arrived before it. */
         private long bookmark(WatchResponse response, List<Event> events) {
             long revision = response.getHeader().getRevision();
             assertThat(revision).isGreaterThanOrEqualTo(watch.askedStart);

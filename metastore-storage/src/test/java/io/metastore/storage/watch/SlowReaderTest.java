@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Who does not read costs little, delays nobody, and misses nothing. */
+/** A client that stops reading uses bounded memory, delays no other client and loses no events. */
 @Timeout(60)
 class SlowReaderTest {
     private static final int WRITES = 20_000;
@@ -26,7 +26,7 @@ class SlowReaderTest {
     private final HubFixture store = new HubFixture(config);
 
     @Test
-    void aReaderThatStopsIsBoundedInMemoryAndCompleteWhenItReadsAgain() {
+    void stalledReaderUsesBoundedMemoryAndLosesNoEvents() {
         FakeClient slow = store.client().stopsReading();
         slow.create(everything());
         long most = 0;
@@ -108,7 +108,7 @@ class SlowReaderTest {
         slow.create(everything());
         store.write("put a 1");
         store.write("put b " + "v".repeat(300 << 10));
-        store.settle(); // comes to rest
+        store.settle(); // must terminate
 
         assertThat(store.turns.waiting()).isZero();
     }
@@ -153,7 +153,7 @@ class SlowReaderTest {
         client.create(everything());
         store.settle();
         for (int i = 0; i < 5000; i++) {
-            store.writeBatch("put a " + "v".repeat(1000)); // 5 MB, the inbox takes 1 MB, the lane has no turn
+            store.writeBatch("put a " + "v".repeat(1000)); // 5 MB for a 1 MB inbox while the lane is stalled
         }
         store.settle();
 
@@ -161,7 +161,7 @@ class SlowReaderTest {
     }
 
     @Test
-    void whatVeryManyWatchesMatchIsToldInParts() {
+    void batchWithManyMatchesIsSentInSeveralResponses() {
         FakeClient client = store.client();
         client.create(key("a"));
         watchInManyWays();
@@ -194,7 +194,7 @@ class SlowReaderTest {
     }
 
     @Test
-    void manyThatFellBehindShareTheReading() {
+    void laggingWatchersShareHistoryScans() {
         List<FakeClient> clients = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             FakeClient client = store.client();

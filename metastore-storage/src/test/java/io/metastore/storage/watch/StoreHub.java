@@ -30,14 +30,14 @@ final class StoreHub implements AutoCloseable {
         hub = new WatchHub(WatchHistory.of(store), config, catchUp, fatal::add);
     }
 
-    /** One published transaction, in the words {@code "put a 1, del b"}. */
+    /** Publishes one transaction, such as {@code "put a 1, del b"}. */
     List<Change> write(String operations) {
         List<Change> changes = writeUnseen(operations);
         hub.published(store.currentRevision(), changes);
         return changes;
     }
 
-    /** As if it had come by snapshot: in the store, and the hub was told nothing. */
+    /** Writes to the store without notifying the hub, like a snapshot install. */
     List<Change> writeUnseen(String operations) {
         WriteTxn writer = store.writer();
         writer.begin();

@@ -7,7 +7,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.Executor;
 
-/** Threads without threads: each executor keeps its tasks in order, and the test says which of them makes its next turn. */
+/** Simulates threads: each executor queues its tasks in order, and the test chooses which executor runs next. */
 final class Turns {
     private final List<Queue<Runnable>> queues = new ArrayList<>();
 

@@ -14,7 +14,7 @@ class WatchEventTest {
     }
 
     @Test
-    void thePreviousValueIsReadOnceForAllWhoWait() {
+    void previousValueIsReadOnceForAllRecipients() {
         WatchEvent small = deletionOf("1");
         WatchEvent large = deletionOf("v".repeat(100_000));
 
@@ -23,9 +23,9 @@ class WatchEventTest {
         assertThat(large.encoded(true, history)).hasSizeGreaterThan(100_000).isSameAs(waiting);
     }
 
-    /** Else the last thousand deletions of a lane could fill the heap. */
+    /** Otherwise a lane's last thousand delete events could fill the heap. */
     @Test
-    void aLargePreviousValueIsNotKeptOnceItWasTold() {
+    void largePreviousValueIsReleasedAfterDelivery() {
         WatchEvent large = deletionOf("v".repeat(100_000));
         WeakReference<byte[]> told = new WeakReference<>(large.encoded(true, history));
 

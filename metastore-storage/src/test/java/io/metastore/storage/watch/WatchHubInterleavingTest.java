@@ -16,8 +16,8 @@ import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Apply thread and lane share no lock. {@link WatchHubPropertyTest} mixes their turns; here the steps within a turn are mixed. Public
- * for Lincheck.
+ * The apply thread and a lane share no lock. {@link WatchHubPropertyTest} interleaves their tasks; this test
+ * interleaves the steps within a task. Public for Lincheck.
  */
 public class WatchHubInterleavingTest {
     private static final int ORDERS = 20;
@@ -34,17 +34,17 @@ public class WatchHubInterleavingTest {
     private StreamWatches stream;
 
     @Test
-    void aStreamThatOpensWhileARevisionIsPublishedIsToldOfIt() throws NoSuchMethodException {
+    void streamOpenedDuringPublishReceivesTheEvent() throws NoSuchMethodException {
         check(calls("publishSecond"), "open", "publishThird", calls("watch", "told"));
     }
 
     @Test
-    void aLaneThatHasItsTurnWhileARevisionIsPublishedGetsAnother() throws NoSuchMethodException {
+    void laneRunningDuringPublishIsRescheduled() throws NoSuchMethodException {
         check(calls("open", "watch", "publishSecond"), "takeTurns", "publishThird", calls("told"));
     }
 
     @Test
-    void oneStepAfterTheOtherTheEventIsTold() {
+    void sequentialExecutionDeliversTheEvent() {
         publishSecond();
         open();
         publishThird();
@@ -53,7 +53,7 @@ public class WatchHubInterleavingTest {
         assertThat(told()).isEqualTo(1);
     }
 
-    /** Lincheck wants of all orders what one step after the other gives. */
+    /** Lincheck requires every interleaving to match a sequential execution. */
     private static void check(List<Actor> before, String onLane, String onApplyThread, List<Actor> after)
             throws NoSuchMethodException {
         List<List<Actor>> threads = List.of(calls(onLane), calls(onApplyThread));
@@ -99,7 +99,7 @@ public class WatchHubInterleavingTest {
         return hub.eventsTold();
     }
 
-    /** A client that takes all and looks at nothing, its lane, and the thread that reads history. */
+    /** A client that discards all responses. It also serves as its own lane and as the catch-up executor. */
     private static final class Reader implements WatchSubscriber, Executor {
         private final Queue<Runnable> turns = new ConcurrentLinkedQueue<>();
 

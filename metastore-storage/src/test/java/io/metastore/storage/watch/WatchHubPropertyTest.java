@@ -6,8 +6,8 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
 /**
- * Random writes, compactions, snapshots, slow clients and cancels, with the threads' turns in random order: each watcher
- * receives exactly what history has for it, in order, once, revisions whole.
+ * Runs random writes, compactions, snapshots, slow clients and cancels in random task order. Each watcher must receive
+ * exactly its events from history: in order, once, and in whole revisions.
  */
 class WatchHubPropertyTest {
 
@@ -22,13 +22,13 @@ class WatchHubPropertyTest {
     }
 
     @Property(tries = 40, shrinking = ShrinkingMode.OFF)
-    void everyWatcherReceivesItsHistoryWithRoomyLimits(@ForAll long seed) {
+    void everyWatcherReceivesItsHistoryWithLargeLimits(@ForAll long seed) {
         new RandomHub(seed, WatchConfig.forHeap(1L << 30)).run(150);
     }
 
     @Tag("slow")
     @Property(tries = 20_000, shrinking = ShrinkingMode.OFF)
-    void everyWatcherReceivesItsHistoryHoweverOftenItIsTried(@ForAll long seed) {
+    void everyWatcherReceivesItsHistoryForManySeeds(@ForAll long seed) {
         new RandomHub(seed, WatchConfig.tiny()).run(200);
     }
 }

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What clients of a watch see, row by row. */
+/** Tests the responses that watch clients receive, one scenario at a time. */
 @Timeout(60)
 class WatchHubTest {
     private final HubFixture store = new HubFixture(WatchConfig.forHeap(1L << 30));
@@ -52,7 +52,7 @@ class WatchHubTest {
     }
 
     @Test
-    void anIdInUseIsRefusedAndTheStreamGoesOn() {
+    void duplicateIdIsRejectedAndStreamStaysOpen() {
         client.create(key("a").setWatchId(5));
         client.create(key("b").setWatchId(5));
         store.write("put a 1, put b 1");
@@ -118,7 +118,7 @@ class WatchHubTest {
     }
 
     @Test
-    void historyComesBeforeWhatIsLive() {
+    void historicalEventsPrecedeLiveEvents() {
         store.write("put a 1");
         store.write("put b 1");
         store.write("put a 2");
@@ -129,7 +129,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aSecondWatchOfTheSamePastSeesWhatCameBetween() {
+    void secondWatchFromSameRevisionIncludesNewerEvents() {
         store.write("put a 1");
         client.create(key("a").setStartRevision(2));
         store.settle();
@@ -142,7 +142,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aFutureStartPassesByWhatComesBefore() {
+    void futureStartSkipsEarlierEvents() {
         client.create(everything().setStartRevision(4));
         store.write("put a 1");
         store.write("put a 2");
@@ -153,7 +153,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aFutureStartInsideABatchGetsItsEnd() {
+    void futureStartInsideBatchReceivesRestOfBatch() {
         client.create(everything());
         client.create(everything().setStartRevision(4));
         store.writeBatch("put a 1", "put a 2", "put a 3", "put a 4");
@@ -168,7 +168,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aFutureStartStaysSilentOverASnapshotBelowIt() {
+    void futureStartIgnoresOlderSnapshot() {
         client.create(everything().setStartRevision(6));
         store.install("put a 1", "put a 2");
         store.settle();
@@ -215,7 +215,7 @@ class WatchHubTest {
     }
 
     @Test
-    void previousValuesComeIfAskedForAndNotForCreations() {
+    void prevKvIsSentOnRequestExceptForCreations() {
         client.create(everything().setPrevKv(true));
         client.create(everything());
         store.write("put a 1");
@@ -240,9 +240,9 @@ class WatchHubTest {
                 .doesNotContain("(was");
     }
 
-    /** As after a restart, when all come back, each from where it was. */
+    /** Simulates clients that reconnect after a restart, each from its own revision. */
     @Test
-    void longPreviousValuesAreReadOnceForAllWhoAreBehind() {
+    void largePreviousValuesAreReadOnceForAllLaggingWatchers() {
         String large = "v".repeat(20_000);
         store.install("put a " + large, "put a " + large, "put a " + large, "put a " + large);
         store.settle();
@@ -278,7 +278,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aLongHistoryComesInPartsOfWholeRevisions() {
+    void longHistoryIsSplitAtRevisionBoundaries() {
         for (int i = 0; i < 2500; i++) {
             store.history.write("put a 1, put b 2");
         }
@@ -307,7 +307,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aLargeRevisionComesWhole() {
+    void largeRevisionIsNotSplit() {
         String large = "x".repeat(600 << 10);
         client.create(everything());
         store.writeBatch("put a 1", "put b " + large + ", put c " + large + ", put d " + large, "put e 1");
@@ -319,7 +319,7 @@ class WatchHubTest {
     // ---- cancel
 
     @Test
-    void aCanceledWatchHearsNothingMore() {
+    void canceledWatchReceivesNoMoreEvents() {
         client.create(key("a"));
         store.write("put a 1");
         store.settle();
@@ -375,7 +375,7 @@ class WatchHubTest {
     }
 
     @Test
-    void theWorkedVectorOfAWatchAtTheCompactRevision() {
+    void watchAtCompactRevisionReplaysExpectedEvents() {
         store.write("put a 1");
         store.write("put a 2");
         store.write("del a");
@@ -390,7 +390,7 @@ class WatchHubTest {
     }
 
     @Test
-    void whatAWatchWasToldBeforeTheCompactionIsNoPreviousValueAfterIt() {
+    void cachedPrevKvIsNotSentAfterCompaction() {
         client.create(everything().setPrevKv(true));
         store.write("put a 1");
         store.write("put a 2");
@@ -402,7 +402,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aWatchThatFollowsIsNotTouchedByCompaction() {
+    void compactionDoesNotAffectSyncedWatch() {
         client.create(everything());
         store.write("put a 1");
         store.settle();
@@ -413,7 +413,7 @@ class WatchHubTest {
     }
 
     @Test
-    void compactionOvertakesAWatchThatIsBehind() {
+    void compactionCancelsLaggingWatch() {
         client.create(everything());
         store.settle();
         store.install("put a 1", "put a 2", "put a 3");
@@ -443,7 +443,7 @@ class WatchHubTest {
     // ---- snapshot
 
     @Test
-    void watchesGoOnOverASnapshotWithoutLoss() {
+    void watchesLoseNoEventsAcrossSnapshotInstall() {
         client.create(key("a"));
         store.write("put a 1");
         store.install("put a 2", "put b 1", "put a 3");
@@ -458,7 +458,7 @@ class WatchHubTest {
     // ---- progress
 
     @Test
-    void manualProgressAnswersForAllWatchesOfTheStream() {
+    void manualProgressCoversAllWatchesOfTheStream() {
         client.create(key("a"));
         client.create(key("b"));
         store.write("put c 1");
@@ -468,7 +468,7 @@ class WatchHubTest {
     }
 
     @Test
-    void manualProgressAnswersRightAfterAWatchFromNow() {
+    void manualProgressRespondsRightAfterWatchCreation() {
         store.write("put a 1");
         client.create(key("a"));
         client.stream().requestProgress();
@@ -545,7 +545,7 @@ class WatchHubTest {
     }
 
     @Test
-    void manualProgressIsNotBehindWhatAWatchHasReadOfHistory() {
+    void manualProgressIsNotOlderThanCatchUpEvents() {
         store.install("put a 0");
         store.settle();
         client.create(key("a").setStartRevision(2));
@@ -563,7 +563,7 @@ class WatchHubTest {
     }
 
     @Test
-    void periodicProgressGoesToQuietWatchesThatAskedForIt() {
+    void periodicProgressGoesToIdleWatchesThatRequestedIt() {
         client.create(key("a").setProgressNotify(true));
         client.create(key("b").setProgressNotify(true));
         client.create(key("c"));
@@ -591,9 +591,11 @@ class WatchHubTest {
         assertThat(news()).hasSize(2_500).doesNotHaveDuplicates();
     }
 
-    /** The last watch is told when its client has taken the rest, and has read history by then. */
+    /**
+     * The last watch is notified after the client reads the other notifications. By then it has caught up from history.
+     */
     @Test
-    void lateProgressIsNotBehindWhatAWatchHasReadOfHistory() {
+    void delayedProgressIsNotOlderThanCatchUpEvents() {
         for (int i = 0; i < 1_001; i++) {
             client.create(key("a").setProgressNotify(true));
         }
@@ -602,7 +604,7 @@ class WatchHubTest {
         client.stream().progressTick();
         store.install("put a 1");
         store.history.write("put a 2");
-        store.history.publish(3); // the lane has not heard of it
+        store.history.publish(3); // the lane has not been notified
         store.settle();
         client.reads(Long.MAX_VALUE);
 
@@ -648,7 +650,7 @@ class WatchHubTest {
         store.install(writes);
         store.settle();
 
-        // A million for each range, and for some a copy.
+        // Each range counts 1 MB, and some also hold a copy.
         assertThat(store.hub.pendingBytes()).isBetween(40_000_000L, 60_000_000L);
     }
 
@@ -690,7 +692,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aClientThatTakesNoAnswersIsNotAskedForMoreRequests() {
+    void unreadResponsesPauseRequestIntake() {
         client.stopsReading();
         for (int i = 0; i < 1_000; i++) {
             assertThat(client.stream().acceptsRequests()).isTrue();
@@ -704,7 +706,7 @@ class WatchHubTest {
     }
 
     @Test
-    void watchesWhoseRangeIsLostEndAndSayWhy() {
+    void revokedPermissionCancelsWatchWithReason() {
         Set<String> lost = new HashSet<>();
         WatchGuard guard = new WatchGuard() {
             @Override

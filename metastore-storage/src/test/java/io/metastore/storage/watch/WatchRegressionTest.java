@@ -12,7 +12,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What etcd once got wrong, over a real store. */
+/** Tests past etcd watch bugs against a real store. */
 @Timeout(60)
 class WatchRegressionTest {
     private final Turns turns = new Turns();
@@ -59,7 +59,7 @@ class WatchRegressionTest {
 
     @Test
     @DisplayName("etcd#15271, #20221: a watch of the future hears nothing earlier, over a snapshot either")
-    void aWatchOfTheFutureHearsNothingEarlier() {
+    void futureWatchReceivesNothingBeforeItsStart() {
         client.create(everything().setStartRevision(6).setProgressNotify(true));
         assertThat(news()).containsExactly("0 h 1 created");
         store.writeUnseen("put a 1");
@@ -119,7 +119,7 @@ class WatchRegressionTest {
 
     @Test
     @DisplayName("a deletion at the compact revision is told to who was behind, too")
-    void aDeletionAtTheCompactRevisionIsToldToWhoWasBehind() {
+    void laggingWatcherGetsDeleteAtCompactRevisionOrIsCanceled() {
         client.create(key("a"));
         news();
         store.writeUnseen("put a 1");
@@ -138,7 +138,7 @@ class WatchRegressionTest {
 
     @Test
     @DisplayName("the worked vectors 11, 18, 19 and 22")
-    void theWorkedVectors() {
+    void knownRequestSequenceYieldsExpectedResponses() {
         client.create(everything());
         store.write("put a 1");
         store.write("put a 2");

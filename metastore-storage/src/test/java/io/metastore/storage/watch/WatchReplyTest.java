@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** The bytes are those that protobuf would write. */
 class WatchReplyTest {
-    /** What a header field costs here; any number does. */
+    /** An arbitrary size for the header field. */
     private static final int HEADER_BYTES = 30;
 
     private final HubFixture store = new HubFixture(WatchConfig.forHeap(1L << 30));
@@ -96,7 +96,7 @@ class WatchReplyTest {
     }
 
     @Test
-    void answersAreWrittenAsProtobufWritesThem() {
+    void controlResponseEncodingMatchesProtobuf() {
         assertThat(WatchReply.created(0, 5).toByteArray())
                 .isEqualTo(WatchResponse.newBuilder().setCreated(true).build().toByteArray());
         assertThat(WatchReply.refused("no", 5).toByteArray())
@@ -132,7 +132,7 @@ class WatchReplyTest {
     }
 
     @Test
-    void withoutTheFlagALargeResponseIsWhole() {
+    void largeResponseIsNotSplitWithoutFragmentFlag() {
         WatchReply reply = events(false, false, "put a 1, put b 1, put c 1");
 
         assertThat(reply.maySplit()).isFalse();
@@ -140,7 +140,7 @@ class WatchReplyTest {
     }
 
     @Property(tries = 200, shrinking = ShrinkingMode.OFF)
-    void piecesStayBelowTheLimitAndTogetherAreTheWhole(
+    void fragmentsStayBelowLimitAndContainAllEvents(
             @ForAll @IntRange(min = 1, max = 700) int maxBytes, @ForAll @IntRange(max = 6) int events)
             throws Exception {
         StringBuilder transaction = new StringBuilder("put k 0");

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Timeout;
 
-/** Real threads: an apply thread at full speed, two lanes, the catch-up thread, clients that come, stop and go. */
+/**
+ * Uses real threads: an apply thread at full speed, two lanes, the catch-up thread, and clients that connect, stall and
+ * continue.
+ */
 @Timeout(120)
 class WatchThreadsTest {
     private static final int WRITES = 20_000;

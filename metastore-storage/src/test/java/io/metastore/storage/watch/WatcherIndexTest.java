@@ -51,7 +51,7 @@ class WatcherIndexTest {
         };
     }
 
-    /** Few letters and short, so that keys and borders meet. */
+    /** Uses short keys from a small alphabet, so that keys often equal range bounds. */
     private static Key key(Random random) {
         byte[] bytes = new byte[1 + random.nextInt(3)];
         for (int i = 0; i < bytes.length; i++) {

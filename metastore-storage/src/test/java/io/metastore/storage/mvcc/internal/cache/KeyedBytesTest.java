@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 
 class KeyedBytesTest {
 
-    /** Adds, replaces and removes records of all lengths, many more than fit, beside a map: what is found is what was put. */
+    /** Adds, replaces and removes far more records than fit, of varied lengths, and checks each hit against a map. */
     @Test
-    void whatIsFoundIsWhatWasPut() {
+    void lookupReturnsTheStoredPayload() {
         KeyedBytes records = new KeyedBytes(64 << 10, KeyedBytes.EvictionListener.NONE);
         Map<String, byte[]> model = new HashMap<>();
         Random random = new Random(11);
@@ -44,7 +44,7 @@ class KeyedBytesTest {
     }
 
     @Test
-    void isFullWhenAnotherRecordPushesOneOut() {
+    void isFullWhenNextRecordCausesEviction() {
         KeyedBytes records = new KeyedBytes(16 << 10, KeyedBytes.EvictionListener.NONE);
         int added = 0;
         while (!records.isFullFor(4, 100)) {
@@ -60,7 +60,7 @@ class KeyedBytesTest {
     }
 
     @Test
-    void takesWhatFitsHalfAChunk() {
+    void acceptsRecordsUpToHalfAChunk() {
         KeyedBytes records = new KeyedBytes(16 << 10, KeyedBytes.EvictionListener.NONE);
         assertThat(records.takes(10, 900)).isTrue();
         assertThat(records.takes(10, 1100)).isFalse();
@@ -73,7 +73,7 @@ class KeyedBytesTest {
     }
 
     @Test
-    void partsShareTheBound() {
+    void shardsScaleWithCapacityAndShareKeysEvenly() {
         assertThat(KeyedBytes.parts(0)).isEqualTo(1);
         assertThat(KeyedBytes.parts(16 << 10)).isEqualTo(1);
         assertThat(KeyedBytes.parts(64 << 20)).isEqualTo(64);

@@ -51,7 +51,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void holdsWhatIsWrittenWithItsBytes() {
+    void cachesWrittenVersionsWithTheirValues() {
         Key key = Key.of("a");
         for (int length : new int[] {1, 100, 99, 3, 0}) {
             KeyVersion head = head("a", 3 + length, "v".repeat(length));
@@ -63,7 +63,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void ofLargeValuesHoldsTheNumbersUntilTheyAreRead() {
+    void cachesOnlyMetadataOfLargeValuesUntilTheyAreRead() {
         Key key = Key.of("a");
         RecordHeader record =
                 new RecordHeader(Long.MAX_VALUE, 7, RecordHeader.Kind.UPDATE, 1L << 40, 3, 1_500_000, 99_000);
@@ -104,7 +104,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void withoutAFileStaysBelowItsBoundAndKeepsWhatIsAskedFor() {
+    void staysBoundedAndKeepsHotKeysWithoutSpillFile() {
         RecordCache tiny = new RecordCache(16 << 10, 0, null, history);
         tiny.offer(Key.of("asked"), stored("asked", 1), tiny.stamp(Key.of("asked")));
         for (int i = 0; i < 1000; i++) {
@@ -139,7 +139,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void whatDoesNotStayInMemoryIsReadFromAFileWithoutAName() {
+    void evictedRecordsAreReadFromUnlinkedSpillFile() {
         try (RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history)) {
             assertThat(directory).isEmptyDirectory();
             for (int i = 0; i < 4000; i++) {
@@ -165,7 +165,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void whatTheFileDoesNotHoldAnyMoreIsGone() {
+    void overwrittenSpillRecordsAreMisses() {
         try (RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history)) {
             for (int i = 0; i < 60_000; i++) {
                 spilling.written(head("key" + i, i + 2, "value " + i));
@@ -184,7 +184,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void withoutItsFileItGoesOn() {
+    void keepsWorkingAfterSpillFileCloses() {
         RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history);
         for (int i = 0; i < 4000; i++) {
             spilling.written(head("key" + i, i + 2));
@@ -198,9 +198,9 @@ class RecordCacheTest {
         assertThat(spilling.spilled()).isZero();
     }
 
-    /** Far more keys than fit, of all lengths, against a map: what is told is always the newest. */
+    /** Uses far more keys than fit, of varied lengths, and checks each hit against a map. */
     @Test
-    void whatIsThereIsTheNewest() {
+    void hitAlwaysReturnsNewestVersion() {
         long seed = 7;
         for (long spillBytes : new long[] {0, SPILL_BYTES}) {
             try (RecordCache small = new RecordCache(64 << 10, spillBytes, directory, history)) {
@@ -234,9 +234,12 @@ class RecordCacheTest {
         }
     }
 
-    /** One writes, others read and bring what they read: nobody ever sees a version older than one that was there before he asked. */
+    /**
+     * One thread writes while readers fill the cache. No reader may see a version older than the one published before
+     * its lookup.
+     */
     @Test
-    void readersBesideTheWriterFindNothingOld() throws Exception {
+    void concurrentReadersNeverSeeStaleVersions() throws Exception {
         int keys = 5000;
         AtomicLongArray engine = new AtomicLongArray(keys);
         AtomicLongArray published = new AtomicLongArray(keys);
@@ -282,7 +285,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void leavesLongKeysAlone() {
+    void doesNotCacheLongKeys() {
         cache.written(head("x".repeat(KeyedBytes.MAX_KEY_BYTES), 2));
         cache.written(head("y".repeat(KeyedBytes.MAX_KEY_BYTES + 1), 3));
         assertThat(cache.size()).isEqualTo(1);
@@ -292,7 +295,7 @@ class RecordCacheTest {
         return stored(head(text, revision, "value"));
     }
 
-    /** As {@code kv} holds it. */
+    /** Encodes the version as {@code kv} stores it. */
     private static byte[] stored(KeyVersion head) {
         byte[] header = new byte[RecordHeader.MAX_HEADER_BYTES];
         int headerLength = head.record().encodeHeader(header);

@@ -40,7 +40,7 @@ class KeyValuesTest {
     }
 
     @Property(tries = 1000)
-    void aHeadReadsWhatWasEncodedWhereverItLies(
+    void keyVersionIsParsedAtAnOffset(
             @ForAll byte[] key,
             @ForAll("values") byte[] value,
             @ForAll("leases") long lease,
@@ -65,7 +65,7 @@ class KeyValuesTest {
     }
 
     @Property(tries = 1000)
-    void entriesSurviveTheirHeader(
+    void recordHeaderRoundTrips(
             @ForAll("revisions") long main,
             @ForAll("revisions") long sub,
             @ForAll RecordHeader.Kind kind,

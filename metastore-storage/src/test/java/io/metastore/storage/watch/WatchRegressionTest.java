@@ -103,7 +103,7 @@ class WatchRegressionTest {
 
     @Test
     @DisplayName("etcd#18089, #19179: a deletion at the compact revision is told to who starts there")
-    void aDeletionAtTheCompactRevisionIsTold() {
+    void deleteAtCompactRevisionIsDelivered() {
         store.write("put a 1");
         store.write("put b 1");
         store.write("del a");

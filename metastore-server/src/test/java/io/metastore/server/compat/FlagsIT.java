@@ -22,20 +22,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Flags, defaults and complaints, beside those of a real etcd. */
+/** Compares flags, defaults and error messages with those of a real etcd. */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class FlagsIT {
     private static final Pattern HELP = Pattern.compile("^  --([a-z0-9-]+)(?: '?([^'\\n]*)'?)?$", Pattern.MULTILINE);
-    /** In etcd's help alone: the program itself refuses them. */
+    /** Flags that etcd's help lists but etcd rejects. */
     private static final List<String> ONLY_IN_HELP = List.of("discovery", "discovery-proxy");
-    /** Defaults that etcd's help tells in other words, or not at all. */
+    /** Defaults that etcd's help words differently or omits. */
     private static final Map<Flag, String> TOLD_OTHERWISE = Map.of(
             Flag.MAX_CONCURRENT_STREAMS, "math.MaxUint32",
             Flag.DATA_DIR, "${name}.etcd",
             Flag.INITIAL_CLUSTER, "default=http://localhost:2380",
             Flag.ENABLE_GRPC_GATEWAY, "");
-    /** Told without a default by etcd's help; its code has these (etcd: server/embed/config.go, NewConfig). */
+    /** Flags whose defaults appear only in etcd's code (server/embed/config.go, NewConfig), not in its help. */
     private static final List<Flag> NOT_TOLD = List.of(
             Flag.MEMORY_MLOCK,
             Flag.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES,
@@ -91,7 +91,7 @@ class FlagsIT {
     }
 
     @Test
-    void everyFlagOfEtcdIsHereWithItsDefault() throws Exception {
+    void everyEtcdFlagExistsWithSameDefault() throws Exception {
         Map<String, String> etcds = flagsIn(run(etcd(), List.of("--help")).out());
         assertThat(etcds).hasSizeGreaterThan(100);
         ONLY_IN_HELP.forEach(etcds::remove);
@@ -107,10 +107,10 @@ class FlagsIT {
     }
 
     @Test
-    void everyFlagHereIsOneOfEtcdAndTakesItsDefaultThere() throws Exception {
+    void etcdAcceptsEveryFlagWithOurDefault() throws Exception {
         List<String> arguments = new ArrayList<>();
         for (Flag flag : etcdsFlags()) {
-            // What has no default in text cannot be given it.
+            // An empty default cannot be passed as an argument.
             if (!flag.defaultValue().isEmpty()) {
                 arguments.add("--" + flag.flagName() + "=" + flag.defaultValue());
             }
@@ -131,7 +131,7 @@ class FlagsIT {
     }
 
     @Test
-    void itsOwnHelpTellsEveryFlag() throws Exception {
+    void helpListsEveryFlag() throws Exception {
         Ended help = run(metastore(), List.of("--help"));
 
         assertThat(help.code()).isZero();
@@ -143,7 +143,7 @@ class FlagsIT {
     }
 
     @Test
-    void complaintsAreEtcds() throws Exception {
+    void flagErrorsMatchEtcd() throws Exception {
         for (List<String> wrong : List.of(
                 List.of("--no-such-flag=1"),
                 List.of("--name"),
@@ -164,7 +164,7 @@ class FlagsIT {
     }
 
     @Test
-    void whatDoesNotFitTogetherIsLoggedAsEtcdLogsIt() throws Exception {
+    void configurationErrorsAreLoggedAsInEtcd() throws Exception {
         for (List<String> wrong : List.of(
                 List.of("positional"),
                 List.of("--election-timeout=400"),

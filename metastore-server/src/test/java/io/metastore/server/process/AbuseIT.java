@@ -65,12 +65,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * What anybody who reaches the port can do to the leader of three members, one thing after the other, while another client puts and
- * gets: that one is served all along, the member leads on, and it lets go of all that the abuse has left. Prints how the client was
- * served, and the memory.
+ * Abuses the client port of a three-member cluster's leader in several ways while another client puts and gets. The
+ * leader must keep serving that client, stay leader and release all resources afterwards. Prints the client's latency
+ * and the memory use.
  *
- * <p>Every build does a tenth of each. With {@code -Dslow} it is done in full, what waits for the member's patience too, and times
- * are judged.
+ * <p>A normal build runs a tenth of each load. {@code -Dslow} runs the full load, waits for the member's timeouts and
+ * checks latencies.
  */
 @Isolated("It measures how another client is served")
 @Timeout(value = 12, unit = TimeUnit.MINUTES)
@@ -99,10 +99,10 @@ class AbuseIT {
     private long idleSockets;
     private final List<Socket> sockets = new ArrayList<>();
     private final List<ManagedChannel> watching = new ArrayList<>();
-    /** Of the other client, once it has logged in. */
+    /** The well-behaved client's credentials, set once it has logged in. */
     private final Metadata credentials = new Metadata();
 
-    /** Does its worst, and returns when it has. */
+    /** Runs one kind of abuse to completion. */
     private interface Abuse {
         void run(int times) throws Exception;
     }
@@ -132,7 +132,7 @@ class AbuseIT {
     }
 
     @Test
-    void leavesOthersServed() throws Exception {
+    void abuseDoesNotStarveOtherClients() throws Exception {
         long term = statusAsRoot().getRaftTerm();
         idleSockets = openSockets();
 
@@ -154,7 +154,7 @@ class AbuseIT {
         meanwhile(affordable(10_000), "connections that say nothing", times -> open(times, ""));
         byte[] hello = HostileBytes.clientHello();
         meanwhile(1_000, "handshakes that are not finished", times -> {
-            // The member closes each after 10 s: for a minute there are as many again.
+            // The member closes each connection after 10 s, so reopen them repeatedly for a minute.
             for (int round = 0; round < (FULL ? 6 : 1); round++) {
                 release();
                 say(times, hello);
@@ -261,7 +261,7 @@ class AbuseIT {
             for (int i = 0; i < times; i++) {
                 logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
             }
-            // Who finds too many others waiting is told "too many requests", which etcd sends as UNKNOWN.
+            // If too many logins are queued, the member returns "too many requests", which etcd sends as UNKNOWN.
             assertThat(codesOf(logins)).contains(Code.INVALID_ARGUMENT).isSubsetOf(Code.INVALID_ARGUMENT, Code.UNKNOWN);
         });
         String forged = credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20));
@@ -277,7 +277,7 @@ class AbuseIT {
         return "jwt,sign-method=ES256,priv-key=" + privateKey;
     }
 
-    /** As a member would have issued it then, of an auth revision that is not behind the members'. */
+    /** Returns a root token issued at the given time, with an auth revision no older than the members'. */
     private String tokenOfRoot(Instant issued) throws TokenOptions.InvalidOptionsException {
         return new TokenOptions(Duration::parse)
                 .tokens(new AuthConfig(tokenOptions(), Duration.ZERO, 0), System::nanoTime, InstantSource.fixed(issued))
@@ -298,7 +298,7 @@ class AbuseIT {
                 .build();
     }
 
-    /** @param inFull how often it is done; 0 for what is not counted */
+    /** @param inFull the number of repetitions in a full run; 0 if the abuse has no count */
     private void meanwhile(int inFull, String what, Abuse abuse) throws Exception {
         int times = FULL ? inFull : inFull / 10;
         String name = times == 0 ? what : String.format(Locale.ROOT, "%,d %s", times, what);
@@ -323,7 +323,7 @@ class AbuseIT {
         }
     }
 
-    /** No connection is left of it, and a new client is served: promptly, where times are judged. */
+    /** Whether the abuse's connections are closed and a new client is served (promptly, in a full run). */
     private boolean isBackToNormal() {
         if (openSockets() > idleSockets + SPARE_SOCKETS) {
             return false;
@@ -333,7 +333,7 @@ class AbuseIT {
         }
     }
 
-    /** What is secret by its form is looked for when any member is closed. */
+    /** Closing a member additionally scans for secrets that have a recognizable format. */
     private void assertSecretsAreKept() throws IOException {
         cluster.close();
         String token = credentials.get(TOKEN);
@@ -398,7 +398,7 @@ class AbuseIT {
 
     // ---- connections
 
-    /** As many as have descriptors here and in the member, which has the same limit and gives clients somewhat more than half. */
+    /** Caps the count by the file descriptor limit. The member has the same limit and gives clients just over half. */
     private static int affordable(int connections) {
         if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system)) {
             return connections;
@@ -423,7 +423,7 @@ class AbuseIT {
         }
     }
 
-    /** On a connection of its own, which stays open if the member lets it. */
+    /** Sends the bytes on a new connection and leaves it open. */
     private Socket say(byte[] bytes) throws IOException {
         String endpoint = member.endpoint();
         int colon = endpoint.lastIndexOf(':');
@@ -438,7 +438,7 @@ class AbuseIT {
         try {
             socket.getOutputStream().write(bytes);
         } catch (IOException cutOff) {
-            // It has heard enough.
+            // The member closed the connection.
         }
     }
 
@@ -446,19 +446,19 @@ class AbuseIT {
         return "POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: " + json.length() + "\r\n\r\n" + json;
     }
 
-    /** Until the member has closed them all, which a short run does not wait for. */
+    /** Waits until the member has closed all sockets. A short run does not wait. */
     private void awaitTimeouts() throws IOException {
         for (Socket socket : FULL ? sockets : List.<Socket>of()) {
             awaitClosed(socket);
         }
     }
 
-    /** By the member. */
+    /** Waits until the member closes the socket. */
     private static void awaitClosed(Socket socket) throws IOException {
         try {
             socket.getInputStream().transferTo(OutputStream.nullOutputStream());
         } catch (SocketException reset) {
-            // It had not read all. A timeout is another exception.
+            // The member closed the socket with unread data. A timeout throws a different exception.
         }
     }
 
@@ -467,7 +467,7 @@ class AbuseIT {
             try {
                 socket.close();
             } catch (IOException gone) {
-                // as it should be
+                // The socket is being discarded anyway.
             }
         }
         sockets.clear();
@@ -521,7 +521,7 @@ class AbuseIT {
         }
     }
 
-    /** Each of a thousand keys: some 5 MB of an answer. */
+    /** Each range covers a thousand keys, for a response of about 5 MB. */
     private ListenableFuture<?> ranges() {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = 0; i < 128; i++) {
@@ -533,7 +533,7 @@ class AbuseIT {
         return kv().txn(txn.build());
     }
 
-    /** Five streams with as many watches each, which read all that they are told until the end. */
+    /** Spreads the watches evenly over five streams that read every response. */
     private void watch(int watches) {
         WatchRequest create = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Probe.KEY))
@@ -560,14 +560,14 @@ class AbuseIT {
                 requests.onNext(create);
             }
         }
-        // Each answer waits behind the events of all watches before it.
+        // Each create response is queued after the events of all earlier watches.
         Eventually.await(
                 PATIENCE.multipliedBy(4),
                 () -> watches + " watches, there are " + created,
                 () -> created.get() == watches);
     }
 
-    /** It takes the answer that the watch is there, and nothing after it. */
+    /** Creates a watch and reads only its create response. */
     private void watchWithoutReading(String key) throws Exception {
         ManagedChannel own = member.channel();
         watching.add(own);

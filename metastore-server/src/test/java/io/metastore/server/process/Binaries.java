@@ -25,7 +25,7 @@ public final class Binaries {
 
     private Binaries() {}
 
-    /** The real etcd, of the release that we claim to speak. */
+    /** Returns the real etcd, in the release that MetaStore claims compatibility with. */
     public static Program etcd() {
         Path binary = etcdTool("etcd");
         String version = firstLine(binary, "--version").replace("etcd Version: ", "");
@@ -56,7 +56,7 @@ public final class Binaries {
         return etcdTool("etcdutl");
     }
 
-    /** The packaged server, started as etcd is; with the options for its JVM that the setting METASTORE_JAVA_OPTS has. */
+    /** Returns the packaged server, launched like etcd, with the JVM options in METASTORE_JAVA_OPTS. */
     public static Program metastore() {
         Path launcher = Path.of(setting("METASTORE_HOME").orElse("target/metastore"), "bin", "etcd")
                 .toAbsolutePath();
@@ -95,7 +95,9 @@ public final class Binaries {
         need(available, reason, "METASTORE_REQUIRE_BINARIES");
     }
 
-    /** The same for what a fault takes of the machine: root, loop devices. Asked for by METASTORE_REQUIRE_FAULTS=1. */
+    /**
+     * Skips the test if a fault's prerequisite (root, loop devices) is missing; fails with METASTORE_REQUIRE_FAULTS=1.
+     */
     static void needForFault(boolean available, String reason) {
         need(available, reason, "METASTORE_REQUIRE_FAULTS");
     }

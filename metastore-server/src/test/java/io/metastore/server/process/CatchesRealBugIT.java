@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The checker finds a bug that real servers had: compacted at the revision of a delete, etcd before 3.4.34 did not tell the
- * delete to a watch from that revision (etcd issue 18089).
+ * The checker finds a real bug: after compaction at the revision of a delete, etcd before 3.4.34 did not send the
+ * delete event to a watch starting at that revision (etcd issue 18089).
  */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
@@ -51,7 +51,7 @@ class CatchesRealBugIT {
     }
 
     @Test
-    void wePass() {
+    void metaStorePasses() {
         assertThat(watchFromTheCompactedDelete(Binaries.metastore())).isEmpty();
     }
 

@@ -52,10 +52,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterIT {
 
     private static final Duration BOUND = Duration.ofSeconds(30);
-    /** Two who want to lead at the same moment try again, each time after an election timeout or two. */
+    /** Allows for split votes, each of which costs one or two election timeouts. */
     private static final Duration OUTAGE_BOUND = Duration.ofSeconds(15);
 
-    /** For some hundred puts one after the other, each synced twice, beside whatever else the build runs. */
+    /** Allows for a few hundred sequential puts, each fsynced twice, on a busy build machine. */
     private static final Duration SNAPSHOTS_BOUND = Duration.ofSeconds(120);
 
     private static final int SNAPSHOT_COUNT = 100;
@@ -72,7 +72,7 @@ class ClusterIT {
                 .start();
     }
 
-    /** Else one test that fails would fail all after it. */
+    /** Restarts stopped members so that one failing test does not fail all later ones. */
     @AfterEach
     void startWhoIsDown() {
         cluster.members().stream().filter(member -> !member.isAlive()).forEach(ProcessMember::start);
@@ -87,7 +87,7 @@ class ClusterIT {
     }
 
     @Test
-    void eachMemberTakesWritesAndSeesThoseOfTheOthers() {
+    void everyMemberAcceptsWritesAndSeesItsPeersWrites() {
         Path etcdctl = Binaries.etcdctl();
         for (ProcessMember writer : cluster.members()) {
             String key = "of-" + writer.endpoint();
@@ -145,10 +145,10 @@ class ClusterIT {
         assertThat(behind.log().substring(logged)).contains("snapshot loaded");
     }
 
-    /** What a kill leaves of its state is older than what it had told clients, and than the permissions that hold. */
+    /** After a kill, the state on disk is older than the member's earlier responses and the current permissions. */
     @Test
-    @Order(Integer.MAX_VALUE) // after it snapshots are large, and the test below tells its steps by their size
-    void aMemberThatStartsAgainServesNothingBeforeItHasCaughtUp() throws Exception {
+    @Order(Integer.MAX_VALUE) // makes snapshots large, and the test below detects its steps by size
+    void restartedMemberServesNothingUntilCaughtUp() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         behind.kill();
@@ -166,7 +166,7 @@ class ClusterIT {
     }
 
     @Test
-    void aMemberMayBeKilledAtEachStepOfTakingASnapshot() throws Exception {
+    void memberSurvivesKillAtEachStepOfReceivingSnapshot() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         behind.kill();
@@ -185,7 +185,7 @@ class ClusterIT {
         awaitEqualHashes();
     }
 
-    /** A member that is down then needs a snapshot, whose transfer takes two seconds or more. */
+    /** Writes enough that a stopped member needs a snapshot whose transfer takes at least two seconds. */
     private static void leaveFarBehind(ProcessMember leader) {
         byte[] value = new byte[1 << 20];
         for (int i = 0; i < 8; i++) {
@@ -200,9 +200,9 @@ class ClusterIT {
     }
 
     /**
-     * Puts the key until the leader's log has lost all that it has now: with a snapshot it loses what the one before holds, and the
-     * first may be under way. No number of puts would do, for a leader that has just sent a snapshot, as in the test before, takes
-     * none for ten seconds.
+     * Puts the key until the leader has truncated all its current log entries. Each snapshot truncates the log up to
+     * the previous one, and the first may already be in progress. A fixed number of puts is not enough: a leader that
+     * has just sent a snapshot, as in the previous test, takes none for ten seconds.
      */
     private static void outgrowTheLog(ProcessMember leader, String key) {
         int taken = leader.snapshotsTaken();
@@ -236,9 +236,9 @@ class ClusterIT {
         return cluster.member(cluster.member(0) == one ? 1 : 0);
     }
 
-    /** What brings it up to date is a snapshot, with more in it than the watch asks for. */
+    /** The member catches up from a snapshot that includes revisions before the watch's start revision. */
     @Test
-    void aWatchOfTheFutureHearsNothingEarlierAtAMemberThatLagsBehind() throws Exception {
+    void futureRevisionWatchOnLaggingMemberGetsNoEarlierEvents() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         long start = header(leader).getRevision() + SNAPSHOT_COUNT;
@@ -269,14 +269,14 @@ class ClusterIT {
                 .containsExactlyElementsOf(
                         LongStream.rangeClosed(start, last).boxed().toList());
         assertThat(watch.responses().stream()
-                        .skip(1) // that it is created
+                        .skip(1) // the create response
                         .map(response -> response.getHeader().getRevision()))
                 .allMatch(revision -> revision >= start);
     }
 
-    /** By all members, though only the one that took it has to answer: else their states would differ from then on. */
+    /** All members must reject the transaction, although only one responds. Otherwise their states would diverge. */
     @Test
-    void aTransactionThatReadsWhatIsCompactedIsRefused() throws Exception {
+    void txnReadingCompactedRevisionIsRejected() throws Exception {
         ProcessMember leader = awaitLeader();
         put(leader, "old", 5);
         put(leader, "old", 5);
@@ -312,9 +312,9 @@ class ClusterIT {
                 .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS);
     }
 
-    /** When it goes on it still believes that it leads, and has the question before it has heard of anything. */
+    /** The resumed member still considers itself leader, and receives the read before any peer message. */
     @Test
-    void aLeaderThatWasPausedTellsNothingOld() throws Exception {
+    void resumedLeaderServesNoStaleRead() throws Exception {
         ProcessMember paused = awaitLeader();
         ProcessMember other = otherThan(paused);
         RangeRequest question = RangeRequest.newBuilder()
@@ -327,7 +327,7 @@ class ClusterIT {
             answer = KVGrpc.newFutureStub(Channels.of(paused))
                     .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
                     .range(question);
-            // Meanwhile the question arrives.
+            // Gives the request time to arrive.
             assertThat(Eventually.holds(Duration.ofMillis(200), answer::isDone)).isFalse();
         } finally {
             paused.resume();
@@ -337,7 +337,7 @@ class ClusterIT {
     }
 
     @Test
-    void etcdctlHandsTheLeadOver() throws Exception {
+    void etcdctlTransfersLeadership() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember next = otherThan(leader);
         String from = Long.toHexString(header(leader).getMemberId());
@@ -370,7 +370,7 @@ class ClusterIT {
 
     private static boolean put(ProcessMember member, String key, int seconds) {
         ManagedChannel channel = Channels.of(member);
-        // Waits for the connection: else whoever writes to the one that is killed takes a core from the election.
+        // Wait for the connection, or a client of the killed member spins and takes a core from the election.
         KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
                 .withDeadlineAfter(seconds, TimeUnit.SECONDS)

@@ -24,17 +24,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Load, crash in the middle of it, restart, look at what is left; again and again on the same data. What the clients were
- * told, what watchers saw, what the store holds and its hash must be one and the same history.
+ * Repeatedly crashes a member under load, restarts it on the same data and checks it. Client responses, watch events,
+ * the stored data and its hash must all match one history.
  *
- * <p>The event log is read from the server's history after each restart, from where the last reading ended; so an event that
- * a watcher saw before the crash and that is gone after it stands out, too.
+ * <p>After each restart, the event log is extended from the server's history. This also detects an event that a watcher
+ * saw before the crash but that was lost in it.
  */
 final class CrashLoop {
 
     private static final int CLIENTS = 8;
     private static final int WATCHERS = 4;
-    /** At most so many answers, or so much time, between a start and the next crash, but for the last. */
+    /** Limits on the responses and the time between a start and the next crash, except for the last crash. */
     private static final int CALLS_PER_LIFE = 1_500;
 
     private static final Duration LIFE_BOUND = Duration.ofSeconds(3);
@@ -54,10 +54,10 @@ final class CrashLoop {
     private long compacted = -1;
     private int epoch;
 
-    /** What happens to the member. */
+    /** A way to crash the member. */
     @FunctionalInterface
     interface Crash {
-        /** Ends it in the middle of its work, and puts the data back to where a restart finds it. */
+        /** Crashes the member under load and makes its data directory available for the restart. */
         void now();
 
         /** Called before the load begins. */
@@ -72,12 +72,12 @@ final class CrashLoop {
         this.crash = crash;
     }
 
-    /** Runs so many crashes on a member that is up and empty, and leaves it up. Answers what was found to be broken. */
+    /** Crashes a running, empty member repeatedly and leaves it running. Returns the violations found. */
     List<Violation> run(int crashes) {
         return run(crashes, 0);
     }
 
-    /** @param leastCalls the last crash waits until so many were made, and so meets a member that is warm and has a long log */
+    /** @param leastCalls the number of calls before the last crash, so that it hits a warm member with a long log */
     List<Violation> run(int crashes, int leastCalls) {
         grantLeases();
         for (int i = 0; i < crashes; i++) {
@@ -166,10 +166,10 @@ final class CrashLoop {
         Eventually.holds(time, () -> System.nanoTime() - end > 0);
     }
 
-    /** Up to what is known already: the log must be read before it is erased. */
+    /** Compacts only revisions already in the event log, because compaction erases them. */
     private void compact(ManagedChannel channel) {
         if (log.lastRevision() > Math.max(1, compacted)) {
-            // Whether the answer comes or not, the revision is compacted or it is not; look() finds out.
+            // The response does not matter: look() finds out whether the compaction happened.
             long to = compacted + 1 + (long) (random.nextDouble() * (log.lastRevision() - compacted));
             KVGrpc.newFutureStub(channel)
                     .compact(CompactionRequest.newBuilder()
@@ -189,7 +189,7 @@ final class CrashLoop {
                 .build();
     }
 
-    /** Reads on where the log ended, and compares with it what the store says of itself. */
+    /** Appends the new events to the event log and compares the member's state with it. */
     private List<Violation> look() {
         ManagedChannel channel = member.channel();
         try {

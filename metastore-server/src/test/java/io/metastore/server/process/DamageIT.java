@@ -26,8 +26,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A member whose log is damaged while it is down does not start: it would have to forget what it acknowledged. It says what is
- * wrong, and with the log as it was it starts and has everything. One that finds its state damaged while it serves stops.
+ * A member whose log was corrupted while it was down refuses to start, because it would lose acknowledged writes. It
+ * reports the cause, and starts with all data once the log is restored. A running member exits if it finds its state
+ * corrupt.
  */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -91,7 +92,7 @@ class DamageIT {
         });
     }
 
-    /** As a copy or a repair that fills up with zeros would leave it: of the right length, and empty from the middle on. */
+    /** Simulates a copy or repair that keeps the file's length but fills its second half with zeros. */
     @Test
     void refusesALogWhoseSecondHalfIsBlank() throws IOException {
         refusedAfter(() -> {
@@ -105,17 +106,17 @@ class DamageIT {
     }
 
     @Test
-    void refusesWhereTheFileWithTheEntriesIsGone() throws IOException {
+    void refusesToStartWithoutLogSegment() throws IOException {
         refusedAfter(() -> Files.delete(middle().file()));
     }
 
     @Test
-    void refusesWhereTheLogIsGone() throws IOException {
+    void refusesToStartWithoutLog() throws IOException {
         refusedAfter(() -> FileTrees.delete(log()));
     }
 
     @Test
-    void refusesAStateThatCannotBeOpenedAndSaysSoInItsLog() throws IOException {
+    void refusesToStartAndLogsCauseIfStateCannotBeOpened() throws IOException {
         Files.writeString(member.dataDir().resolve("member/state/CURRENT"), "something else");
 
         assertThat(member.startRefused())
@@ -123,9 +124,9 @@ class DamageIT {
                 .doesNotContain("Exception in thread");
     }
 
-    /** It must not go on with a state of which it knows that it cannot all be read. */
+    /** A member must not keep serving once it knows that part of its state is unreadable. */
     @Test
-    void stopsWhenAReadMeetsDamageInTheState() throws IOException {
+    void exitsWhenReadFindsCorruptState() throws IOException {
         member.runBy(Binaries.metastore().withFlags("--storage-cache-bytes=" + SMALL_CACHE_BYTES));
         member.start();
         ManagedChannel channel = member.channel();
@@ -164,7 +165,7 @@ class DamageIT {
         }
     }
 
-    /** In the file as it is, which the member has open. */
+    /** Corrupts the file in place, because the member has it open. */
     private static void flipThroughout(Path file) throws IOException {
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
             for (long at = 0; at < open.length() / 2; at += 64) {
@@ -182,7 +183,7 @@ class DamageIT {
                     .withDeadlineAfter(5, TimeUnit.SECONDS)
                     .hashKV(HashKVRequest.getDefaultInstance());
         } catch (StatusRuntimeException refused) {
-            // That is what the end begins with.
+            // Expected: the read fails as the member starts to exit.
         }
     }
 
@@ -232,7 +233,7 @@ class DamageIT {
 
     private record Place(Path file, long offset) {}
 
-    /** Where the middle one of the writes stands in the log. */
+    /** Returns the position of the middle write in the log. */
     private Place middle() throws IOException {
         byte[] wanted = MIDDLE.getBytes(StandardCharsets.UTF_8);
         for (Path file : FileTrees.files(log())) {

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A defragmentation that takes as long as the test likes: its thread stands where it would rewrite the files. */
+/** Tests a member while a failpoint blocks its defragmentation just before the files are rewritten. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class DefragmentIT {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Test
-    void putsHashesAndSnapshotsAreServedMeanwhile(@TempDir Path directory) throws Exception {
+    void putsHashesAndSnapshotsAreServedDuringDefragmentation(@TempDir Path directory) throws Exception {
         Trap trap = new Trap(directory.resolve("trap"));
         trap.arm(Failpoint.FILES_TO_BE_DEFRAGMENTED);
         Program server = Binaries.metastore()

@@ -35,8 +35,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * On a disk without a byte left a member refuses what grows and does what frees space, as long as its log has room in the files
- * that it has. Then it stops, and with room it starts and has everything.
+ * On a full disk, a member rejects requests that add data and accepts those that free space, until its existing log
+ * segments are full. It then exits, and restarts with all data once space is available.
  */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -44,20 +44,20 @@ class DiskFullIT {
 
     private static final int EXIT_FATAL = 3;
     private static final int WRITES = 300;
-    /** A request that a full member takes, and that is long in its log. */
+    /** The size of a request that is accepted on a full disk and makes a large log entry. */
     private static final int LONG_BYTES = 1 << 20;
 
-    /** Less than a member wants to be free. */
+    /** Less than the free space that a member requires. */
     private static final long NEARLY_FULL_BYTES = 48L << 20;
 
     private static final int ELECTIONS = 7;
-    /** A member looks once a second whether the member list has changed. */
+    /** A member checks for member list changes once per second. */
     private static final Duration LIST_IS_SEEN = Duration.ofSeconds(3);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void stopsWhenItsLogFindsNoRoomAndStartsWhenThereIsSome(@TempDir Path directory) throws IOException {
+    void exitsWhenLogRunsOutOfSpaceAndRestartsOnceSpaceIsFreed(@TempDir Path directory) throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory);
                 ProcessMember member = new ProcessMember(
                                 Binaries.metastore(), disk.root().resolve("data"), directory.resolve("member.log"))
@@ -83,7 +83,7 @@ class DiskFullIT {
 
             disk.makeRoom();
             member.start();
-            // The last one was not acknowledged, and may have been done all the same.
+            // The last delete was not acknowledged but may have been applied.
             assertThat(count(channel)).isBetween(WRITES - deleted - 1L, (long) WRITES - deleted);
             channel.shutdownNow();
         }
@@ -91,7 +91,7 @@ class DiskFullIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
-    void maintenanceThatLacksSpaceFailsAlone(String engine, @TempDir Path directory) throws IOException {
+    void maintenanceFailsWithoutSpaceButMemberSurvives(String engine, @TempDir Path directory) throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory);
                 ProcessMember member = new ProcessMember(
                                 Binaries.metastore().withFlags("--storage-engine=" + engine),
@@ -124,7 +124,7 @@ class DiskFullIT {
         }
     }
 
-    /** The disk is the first member's. The member list changes, and each of them leads once or more. */
+    /** Only the first member's disk is full. The member list changes, and each member is leader at least once. */
     @Test
     void takesPartInElections(@TempDir Path directory) throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory.resolve("m1.img"), directory.resolve("m1"));
@@ -132,7 +132,7 @@ class DiskFullIT {
             ProcessMember full = cluster.member(0);
             ManagedChannel channel = full.channel();
             put(channel, "k0");
-            // What the member began to write before it noticed has room to end.
+            // Leave enough space to complete the writes that start before the member notices.
             disk.fill(NEARLY_FULL_BYTES);
             Eventually.await(
                     PATIENCE,
@@ -223,7 +223,7 @@ class DiskFullIT {
         }
     }
 
-    /** False if there was no answer. */
+    /** Returns false if there was no response. */
     private static boolean delete(ManagedChannel channel, String key) {
         ByteString name = ByteString.copyFromUtf8(key);
         DeleteRangeRequest delete = DeleteRangeRequest.newBuilder().setKey(name).build();

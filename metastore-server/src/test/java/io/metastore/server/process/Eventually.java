@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/** Waits for a condition by looking at it again and again, up to a bound. */
+/** Polls a condition until it holds or a timeout expires. */
 public final class Eventually {
 
     private static final long PAUSE_NANOS = Duration.ofMillis(5).toNanos();
@@ -19,10 +19,10 @@ public final class Eventually {
         boolean met() throws Exception;
     }
 
-    /** True as soon as the condition holds, false when the bound passed first. What it throws counts as "not yet". */
+    /** Returns true once the condition holds, or false on timeout. An exception counts as "not yet". */
     public static boolean holds(Duration bound, Condition condition) {
         long deadline = System.nanoTime() + bound.toNanos();
-        // Less and less often: a look may be a call, and takes a core from what is waited for.
+        // Back off: a poll may be an RPC, which takes CPU from the awaited work.
         for (long pause = PAUSE_NANOS; ; pause = Math.min(LONGEST_PAUSE_NANOS, pause + pause / 8)) {
             if (met(condition)) {
                 return true;
@@ -40,7 +40,7 @@ public final class Eventually {
         }
     }
 
-    /** The first answer that is not an exception; the last exception when the bound passed. */
+    /** Retries the call until it returns a result. Throws its last exception on timeout. */
     public static <T> T answer(Duration bound, Callable<T> question) throws Exception {
         long deadline = System.nanoTime() + bound.toNanos();
         while (true) {

@@ -9,16 +9,16 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * Something that has befallen one file of a data directory.
+ * A corruption of one file in a data directory.
  *
- * @param file from the data directory on
+ * @param file the path relative to the data directory
  */
 record FileDamage(Part part, Path file, String what) {
 
     private static final int SECTOR_BYTES = 512;
     private static final int MOST_DRAWS = 100;
 
-    /** Each is as likely to be met as the others, however few bytes it has. */
+    /** Groups of files, each chosen with equal probability regardless of size. */
     enum Part {
         LOG_SEGMENT("member/raft/log/.*\\.log"),
         STABLE_MARK("member/raft/log/[^.]*"),
@@ -41,16 +41,16 @@ record FileDamage(Part part, Path file, String what) {
         SECTOR_ZEROED,
         CUT_SHORT,
         DELETED,
-        /** It has the content of another file of its directory. */
+        /** The file gets the content of another file in its directory. */
         MIXED_UP,
-        /** It has the content that it had a life earlier. */
+        /** The file gets its content from the member's previous run. */
         STALE
     }
 
     /**
-     * Changes one file, for sure.
+     * Corrupts one file, which is guaranteed to change.
      *
-     * @param earlier a copy of the directory as it was some time ago
+     * @param earlier an older copy of the directory
      */
     static FileDamage inflict(Path data, Path earlier, Random random) throws IOException {
         Part part = any(List.of(Part.values()), random);
@@ -72,10 +72,10 @@ record FileDamage(Part part, Path file, String what) {
         throw new AssertionError("nothing can be damaged in " + files);
     }
 
-    /** Empty where that would change nothing. */
+    /** Returns empty if this kind of corruption would not change the file. */
     private static Optional<String> change(Kind kind, Path file, Path earlier, Random random) throws IOException {
         byte[] before = Files.readAllBytes(file);
-        // A segment of the log is mostly room for later.
+        // Most of a log segment is preallocated space.
         int used = before.length;
         while (used > 0 && before[used - 1] == 0) {
             used--;

@@ -11,12 +11,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories with all that is in them. */
+/** Recursive operations on directories. */
 public final class FileTrees {
 
     private FileTrees() {}
 
-    /** In the order of their names. */
+    /** Returns all files under the root, sorted by name. */
     public static List<Path> files(Path root) throws IOException {
         try (Stream<Path> all = Files.walk(root)) {
             return all.filter(Files::isRegularFile).sorted().toList();
@@ -34,7 +34,7 @@ public final class FileTrees {
         return true;
     }
 
-    /** With their modes and times; {@code to} must not be there. */
+    /** Copies a tree with its permissions and timestamps; {@code to} must not exist. */
     public static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> all = Files.walk(from)) {
             for (Path each : all.toList()) {
@@ -43,7 +43,7 @@ public final class FileTrees {
         }
     }
 
-    /** No member may use it any more. */
+    /** Deletes a tree, which no member may still be using. */
     public static void delete(Path root) {
         try (Stream<Path> all = Files.walk(root)) {
             for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two of three members are gone for good; the third goes on alone. */
+/** Two of three members are permanently lost, and the third continues as a single-member cluster. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ForcedClusterIT {
     private static final Duration BOUND = Duration.ofSeconds(30);
@@ -30,7 +30,7 @@ class ForcedClusterIT {
     Path directory;
 
     @Test
-    void oneOfThreeGoesOnAloneWithItsData() throws Exception {
+    void survivorFormsSingleMemberClusterWithItsData() throws Exception {
         Program program = program();
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
             for (int i = 0; i < KEYS; i++) {
@@ -59,7 +59,7 @@ class ForcedClusterIT {
     }
 
     @Test
-    void otherMembersAreAddedToItLater() throws Exception {
+    void membersCanBeAddedToForcedCluster() throws Exception {
         Program program = program();
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
             put(cluster.member(0), "a");
@@ -84,7 +84,7 @@ class ForcedClusterIT {
     }
 
     @Test
-    void aMemberWithoutDataStartsAsEver() throws Exception {
+    void memberWithoutDataStartsNormally() throws Exception {
         Program program = program().withFlags("--force-new-cluster");
         try (ProcessMember member = new ProcessMember(program, directory.resolve("m")).start()) {
             put(member, "a");

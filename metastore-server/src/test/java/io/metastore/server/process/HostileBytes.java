@@ -8,7 +8,7 @@ import java.util.Arrays;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
-/** What is said on a connection that no library would make. */
+/** Raw byte sequences that no well-behaved client library would send. */
 final class HostileBytes {
     private static final byte DATA = 0;
     private static final byte HEADERS = 1;
@@ -20,7 +20,7 @@ final class HostileBytes {
 
     private HostileBytes() {}
 
-    /** What a client of TLS says first. The member answers, and waits. */
+    /** Returns a TLS ClientHello. The member responds and waits for the rest of the handshake. */
     static byte[] clientHello() throws Exception {
         SSLEngine client = SSLContext.getDefault().createSSLEngine();
         client.setUseClientMode(true);
@@ -34,7 +34,7 @@ final class HostileBytes {
         return http2(repeated(times, frame(PING, 0, 0, new byte[8])));
     }
 
-    /** Headers of a call that go on in frames of 1 KiB, and do not end. */
+    /** Returns an unterminated header block in CONTINUATION frames of 1 KiB. */
     static byte[] continuations(int frames) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         all.writeBytes(frame(HEADERS, 0, 1, headers("/etcdserverpb.KV/Range")));
@@ -48,7 +48,7 @@ final class HostileBytes {
         return upgrade.getBytes(US_ASCII);
     }
 
-    /** For when the upgrade is answered. Announces 9 MB, of which the last does not come. */
+    /** Returns a frame to send after the upgrade. It declares 9 MB but lacks the last megabyte. */
     static byte[] unfinishedWebSocketFrame() {
         return ByteBuffer.allocate(8_000_000)
                 .putShort((short) 0x81ff)
@@ -83,7 +83,7 @@ final class HostileBytes {
         return all.array();
     }
 
-    /** Calls of KV/Range that are given up before they say what they want. */
+    /** Returns KV/Range calls that are reset before their request message. */
     static byte[] resets(int calls) {
         byte[] headers = headers("/etcdserverpb.KV/Range");
         byte[] cancel = {0, 0, 0, 8};
@@ -96,7 +96,7 @@ final class HostileBytes {
         return http2(all.toByteArray());
     }
 
-    /** Streams of watches that are begun, and no more. */
+    /** Returns Watch streams that send only their headers. */
     static byte[] openCalls(int calls) {
         byte[] headers = headers("/etcdserverpb.Watch/Watch");
         ByteArrayOutputStream all = new ByteArrayOutputStream();
@@ -106,7 +106,7 @@ final class HostileBytes {
         return http2(all.toByteArray());
     }
 
-    /** Each announces 6 MB, of which the last does not come. */
+    /** Returns puts that each declare 6 MB but lack the last megabyte. */
     static byte[] unfinishedPuts(int calls) {
         byte[] headers = headers("/etcdserverpb.KV/Put");
         byte[] beginning = ByteBuffer.allocate(16 << 10).putInt(1, 6_000_000).array();

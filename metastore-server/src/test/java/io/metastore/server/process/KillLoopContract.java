@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Killed at any moment, a member comes back with everything that it acknowledged, and nothing that it did not promise. */
+/** A member killed at any moment restarts with every acknowledged write and no spurious data. */
 @Tag("compat")
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
 abstract class KillLoopContract {
@@ -20,7 +20,7 @@ abstract class KillLoopContract {
 
     abstract int kills();
 
-    /** How many are made before the last kill. */
+    /** Returns the minimum number of calls before the last kill. */
     int leastCalls() {
         return 0;
     }

@@ -3,9 +3,9 @@ package io.metastore.server.process;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 
-/** The kill loop on the packaged server; {@code -Dkills=} sets how many kills, of which the last waits for the calls. */
+/** Runs the kill loop on the packaged server. {@code -Dkills=} sets the count; the last kill waits for enough calls. */
 @Tag("faults")
-@Order(1) // a long one that needs CPU begins first
+@Order(1) // long, CPU-heavy tests start first
 class KillLoopIT extends KillLoopContract {
 
     @Override
@@ -18,7 +18,9 @@ class KillLoopIT extends KillLoopContract {
         return Integer.getInteger("kills", 15);
     }
 
-    /** Most of the calls that a build checks: one member takes a fraction of the CPU for one that three take. */
+    /**
+     * This test makes most of a build's checked calls, because a call costs far less CPU on one member than on three.
+     */
     @Override
     int leastCalls() {
         return 56_000;

@@ -100,7 +100,7 @@ class LargeDeleteIT {
         try {
             assertThat(delete(channel)).isEqualTo(KEYS);
         } catch (StatusRuntimeException slow) {
-            // On a slow machine it takes longer than a request may; then it takes effect all the same.
+            // On a slow machine the delete times out, but is still applied.
             assertThat(slow.getStatus().getDescription()).isEqualTo("etcdserver: request timed out");
             assertThat(slow.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What tools that start, stop and freeze an etcd expect of the command that they start. */
+/** Tests the launcher behavior that tools rely on to start, stop and pause etcd. */
 @Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class LauncherIT {
@@ -38,7 +38,7 @@ class LauncherIT {
     Path directory;
 
     @Test
-    void becomesTheServerSoThatSignalsReachIt() {
+    void launcherExecsServerSoSignalsReachIt() {
         try (ProcessMember member = start()) {
             assertThat(ProcessHandle.of(member.pid()).orElseThrow().descendants())
                     .isEmpty();
@@ -47,7 +47,7 @@ class LauncherIT {
     }
 
     @Test
-    void stopsWhenAskedToAndComesBackWithEverything() {
+    void stopsOnSigtermAndRestartsWithAllData() {
         try (ProcessMember member = start()) {
             put(member, "k", "v");
             long asked = System.nanoTime();
@@ -61,7 +61,7 @@ class LauncherIT {
     }
 
     @Test
-    void endsWellWhenItIsStoppedAsTheFirstProcessOfAContainer() throws Exception {
+    void exitsCleanlyAsPid1OfContainer() throws Exception {
         String unshare = Binaries.tool("unshare").toString();
         Process trial = new ProcessBuilder(unshare, "--fork", "--pid", "true").start();
         Binaries.needForFault(trial.waitFor() == 0, "this machine lets nobody make a namespace of processes");
@@ -82,7 +82,7 @@ class LauncherIT {
     }
 
     @Test
-    void goesOnAfterItWasFrozen() {
+    void resumesAfterSigstop() {
         try (ProcessMember member = start()) {
             put(member, "k", "before");
             member.pause();
@@ -94,9 +94,9 @@ class LauncherIT {
         }
     }
 
-    /** At these two ports of 127.0.0.1, and nowhere else. */
+    /** The member listens only on its client and peer ports on 127.0.0.1. */
     @Test
-    void listensOnlyWhereItIsTold() throws Exception {
+    void listensOnlyOnConfiguredAddresses() throws Exception {
         try (ProcessMember member = start()) {
             int clientPort = Integer.parseInt(member.endpoint().replaceAll(".*:", ""));
 
@@ -108,7 +108,7 @@ class LauncherIT {
         }
     }
 
-    /** The addresses as the kernel writes them, without what comes before one of IPv4 in a socket of IPv6. */
+    /** Returns the listening addresses in the kernel's format, without the IPv4-mapped IPv6 prefix. */
     private static List<String> listening(long pid) throws IOException {
         Path process = Path.of("/proc", Long.toString(pid));
         Set<String> open = new HashSet<>();
@@ -131,7 +131,7 @@ class LauncherIT {
     }
 
     @Test
-    void tellsItsVersionAsEtcdDoesAndThenItsOwn() throws IOException {
+    void printsEtcdVersionThenOwnVersion() throws IOException {
         String etcd = Binaries.metastore().command().get(0);
         String metastore = Path.of(etcd).resolveSibling("metastore").toString();
 
@@ -200,7 +200,7 @@ class LauncherIT {
     }
 
     @Test
-    void takesTheHeapThatItIsGiven() {
+    void usesConfiguredHeapSize() {
         assertThat(heapBytes("METASTORE_JAVA_OPTS", "-Xmx500m")).isBetween(400L << 20, 500L << 20);
         assertThat(heapBytes("METASTORE_HEAP", "200m")).isBetween(150L << 20, 200L << 20);
     }

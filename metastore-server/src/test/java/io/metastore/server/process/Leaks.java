@@ -13,9 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a member has given away that it should have kept to itself; each is a line for a reader. */
+/** Finds secrets that a member has exposed. Each finding is a human-readable line. */
 final class Leaks {
-    /** What is secret by its form: a private key, a hash of bcrypt, a JWT, a simple token. */
+    /** Matches secrets with a recognizable format: private keys, bcrypt hashes, JWTs and simple tokens. */
     private static final Pattern SECRET = Pattern.compile("PRIVATE KEY-----|\\$2[aby]\\$\\d\\d\\$[./A-Za-z0-9]{53}"
             + "|eyJ[\\w-]+\\.eyJ|(?<![\\w.])[A-Za-z]{16}\\.\\d+(?![\\w.])");
 
@@ -28,7 +28,7 @@ final class Leaks {
                 .toList();
     }
 
-    /** Nobody else may enter it; so the modes of what is in it open nothing. */
+    /** Checks that only the owner can enter the directory, which makes the modes of its files irrelevant. */
     static List<String> byMode(Path dataDir) {
         try {
             String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(dataDir));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The scan after each member's life finds what it is to find. */
+/** Tests the leak scan that runs when a member is closed. */
 class LeaksTest {
     @TempDir
     Path directory;
@@ -24,18 +24,18 @@ class LeaksTest {
                 "eyJhbGciOiJIUzI1NiJ9.eyJ1IjoxfQ.c2ln",
                 "sssvIpwfnLAcWAQH.9"
             })
-    void aSecretInALog(String secret) {
+    void findsSecretInLog(String secret) {
         assertThat(Leaks.inLog("{\"msg\":\"" + secret + "\"}")).hasSize(1);
     }
 
     @Test
-    void aDirectoryThatOthersMayEnter() throws Exception {
+    void findsDirectoryAccessibleToOtherUsers() throws Exception {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx--x---"));
         assertThat(Leaks.byMode(directory)).hasSize(1);
     }
 
     @Test
-    void aWordInAFile() throws Exception {
+    void findsWordInFile() throws Exception {
         Files.writeString(Files.createDirectory(directory.resolve("raft")).resolve("log"), "\0\u00ffsesame\0");
         assertThat(Leaks.inFiles(directory, List.of("sesame", "other"))).hasSize(1);
     }

@@ -25,15 +25,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client, which makes one call after the other through plain stubs, without any retry, and writes down what it saw.
- * Runs on its own thread until it is told to stop or, if that is its manner, the server does not answer any more.
+ * A client that makes sequential calls through plain stubs, without retries, and records the results. It runs on its
+ * own thread until it is stopped or, if so configured, a call gets no response.
  */
 public final class LoadClient implements Runnable {
 
-    /** How long a client that got no answer leaves the server alone. */
+    /** The backoff after a call without a response. */
     private static final long AFTER_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
-    /** Errors that say: nothing was done. As a connection that was refused; of all others it is not known. */
+    /** Errors that, like a refused connection, prove a call had no effect. Other errors leave the outcome unknown. */
     private static final Set<Status.Code> REFUSALS = Set.of(
             Status.Code.INVALID_ARGUMENT,
             Status.Code.OUT_OF_RANGE,
@@ -54,18 +54,18 @@ public final class LoadClient implements Runnable {
     /**
      * How a client behaves.
      *
-     * @param pause between an answer and the next call
-     * @param staysOn whether it goes on after a call that got no answer
+     * @param pause the delay between a response and the next call
+     * @param staysOn whether the client continues after a call without a response
      */
     public record Manner(Duration deadline, Duration pause, boolean staysOn) {}
 
     /**
-     * A client with a number of its own.
+     * Creates a client with a unique number.
      *
-     * @param name what the ids of its calls begin with, no other client's
-     * @param member the number of the member that it calls
-     * @param requests what to ask next, given the id of the call
-     * @param answered told of each call that was answered or refused, on the client's thread
+     * @param name the unique prefix of its call IDs
+     * @param member the index of the member that it calls
+     * @param requests creates the next request from the call ID
+     * @param answered notified of each successful or rejected call, on the client's thread
      */
     public LoadClient(
             int client,
@@ -110,7 +110,7 @@ public final class LoadClient implements Runnable {
         }
     }
 
-    /** Makes one call, and writes it down. */
+    /** Makes one call and records it. */
     public Call call(String id, Message request) {
         long invoked = System.nanoTime();
         @Nullable Message response = null;

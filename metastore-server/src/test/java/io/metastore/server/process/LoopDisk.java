@@ -14,13 +14,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A disk of its own: ext4 in a file, mounted through a loop device. Its power can be cut: what was not yet on the device
- * is gone, unlike with a kill, which loses nothing that the kernel was given.
+ * An ext4 file system on a loop device that can simulate a power cut. A power cut loses unsynced writes, whereas a kill
+ * loses nothing that is in the page cache.
  */
 public final class LoopDisk implements AutoCloseable {
 
     private static final long BYTES = 2L << 30;
-    /** The last bytes cannot be had at once while somebody else takes some of them, too. */
+    /** The last bytes cannot be allocated in one step while another process is also writing. */
     private static final long FILLED_BY_WRITING_BYTES = 8L << 20;
 
     private static final int BLOCK_BYTES = 4096;
@@ -31,7 +31,7 @@ public final class LoopDisk implements AutoCloseable {
     private boolean mounted;
     private int keptInARow;
 
-    /** Skips the test where this machine has no such disks to give. */
+    /** Skips the test if this machine cannot create loop disks. */
     static LoopDisk create(Path directory) throws IOException {
         Optional<String> missing = missing();
         Binaries.needForFault(missing.isEmpty(), missing.orElse(""));
@@ -50,14 +50,14 @@ public final class LoopDisk implements AutoCloseable {
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength(BYTES);
         }
-        // Nothing is kept back for root: full is full for whoever writes.
+        // Reserve no blocks for root, so that the disk is full for every user.
         run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
         disk.mount();
         Files.delete(mountPoint.resolve("lost+found"));
         return disk;
     }
 
-    /** What this machine lacks for such disks, as far as that can be told without making one; empty if nothing. */
+    /** Returns the missing prerequisite for loop disks, if one can be detected without creating a disk. */
     public static Optional<String> missing() {
         if (!"root".equals(System.getProperty("user.name"))) {
             return Optional.of("power cuts need root, to mount a disk");
@@ -77,19 +77,19 @@ public final class LoopDisk implements AutoCloseable {
         return mountPoint;
     }
 
-    /** Brings all that was written so far onto the device, for those who do not do so themselves. */
+    /** Syncs the file system, for processes that do not fsync. */
     void sync() {
         run("sync", "-f", mountPoint.toString());
     }
 
-    /** As {@link #fail} and {@link #recover}, with what ends the process that uses it in between. */
+    /** Calls {@link #fail}, kills the process that uses the disk, and calls {@link #recover}. */
     void cutPower(Runnable kill) {
         fail();
         kill.run();
         recover();
     }
 
-    /** Stops the file system at once, without writing back anything. Who still uses it gets EIO. */
+    /** Shuts the file system down without writeback. Further I/O fails with EIO. */
     public void fail() {
         try {
             Files.writeString(canary(), "not yet on the device");
@@ -100,8 +100,8 @@ public final class LoopDisk implements AutoCloseable {
     }
 
     /**
-     * Mounts the failed disk again as after a power cut, when nobody uses it any more. Makes sure that there are such: a file that
-     * was never synced must be gone or empty. Once in a while the kernel has written it back in the moment before.
+     * Remounts the failed disk once no process uses it. Verifies that power cuts lose data: an unsynced file must be
+     * missing or empty, although the kernel occasionally writes it back just in time.
      */
     public void recover() {
         unmount();
@@ -118,7 +118,7 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    /** Takes the space but for so many bytes, until {@link #makeRoom}; answers how many are left now. */
+    /** Fills the disk except for {@code leftBytes}, until {@link #makeRoom}. Returns the free bytes. */
     public long fill(long leftBytes) {
         try {
             long taken = Files.getFileStore(mountPoint).getUsableSpace() - leftBytes - FILLED_BY_WRITING_BYTES;
@@ -149,7 +149,7 @@ public final class LoopDisk implements AutoCloseable {
     public void makeRoom() {
         try {
             if (Files.deleteIfExists(ballast())) {
-                // Or the disk would be full again when the power goes later on.
+                // Fsync the deletion, or a later power cut would make the disk full again.
                 try (FileChannel directory = FileChannel.open(mountPoint)) {
                     directory.force(true);
                 }

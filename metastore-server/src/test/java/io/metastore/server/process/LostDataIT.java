@@ -22,9 +22,9 @@ class LostDataIT {
     private static final Duration BOUND = Duration.ofSeconds(60);
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-    /** With it the next one would be a majority, and may lack what the two others have acknowledged. */
+    /** This member and the next to start would form a quorum that may lack acknowledged writes. */
     @Test
-    void isNoPartOfAMajorityAlsoWhereItStartsFirst(@TempDir Path directory) throws Exception {
+    void memberWithLostDataJoinsNoQuorumEvenIfItStartsFirst(@TempDir Path directory) throws Exception {
         Program program = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
             put(cluster.member(0));

@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** As many connections as a member may have files open: it goes on, and serves others when they have gone. */
+/** A member survives as many connections as its file descriptor limit, and serves new clients after they close. */
 @Timeout(120)
 class ManyConnectionsIT {
     private static final Duration BOUND = Duration.ofSeconds(30);
     private static final int DESCRIPTORS = 512;
-    /** Of HTTP/2, with empty settings: such a client may stay, and ask for nothing. */
+    /** The HTTP/2 preface with empty settings, after which a client may stay connected without requests. */
     private static final byte[] BEGINNING = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(US_ASCII);
 
     @TempDir
@@ -35,7 +35,7 @@ class ManyConnectionsIT {
     private final List<Socket> sockets = new ArrayList<>();
 
     @Test
-    void leaveLogAndStateTheirFiles() throws Exception {
+    void connectionsLeaveFileDescriptorsForLogAndState() throws Exception {
         Program few = Binaries.metastore().withFileDescriptors(DESCRIPTORS);
         try (ProcessMember member = new ProcessMember(few, directory.resolve("data")).start()) {
             ManagedChannel before = member.channel();
@@ -60,7 +60,7 @@ class ManyConnectionsIT {
         }
     }
 
-    /** Until the member says that it takes no more. */
+    /** Opens connections until the member logs that it accepts no more. */
     private void fill(ProcessMember member, int port) throws IOException {
         for (int i = 0; i < DESCRIPTORS; i++) {
             Socket socket = new Socket("127.0.0.1", port);

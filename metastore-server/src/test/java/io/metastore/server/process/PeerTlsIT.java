@@ -26,7 +26,7 @@ class PeerTlsIT {
     Path directory;
 
     @Test
-    void membersThatKnowEachOtherByCertificatesSurviveTheLossOfOne() throws Exception {
+    void clusterWithPeerCertificatesSurvivesLossOfOneMember() throws Exception {
         TestCa ca = new TestCa(directory, "peers");
         Issued shown = ca.issue("member");
         try (ProcessCluster cluster = started(
@@ -71,7 +71,7 @@ class PeerTlsIT {
         });
     }
 
-    /** By a linearizable read. */
+    /** Returns the value from a linearizable read. */
     private static String value(ProcessMember member, String key) {
         return with(member, kv -> kv.range(RangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** After a power cut everything that was acknowledged is there: it was on the device before it was acknowledged. */
+/** Acknowledged writes survive a power cut, because they are fsynced before the response. */
 @Tag("compat")
 @Timeout(value = 45, unit = TimeUnit.MINUTES)
 abstract class PowerCutContract {
 
-    /** Without fsync the first cut should do; it is random, so it gets some. */
+    /** Without fsync the first cut usually loses data. The loss is random, so the test allows several cuts. */
     private static final int CUTS_WITHOUT_FSYNC = 5;
 
     abstract Program program();
@@ -25,14 +25,14 @@ abstract class PowerCutContract {
     abstract int cuts();
 
     @Test
-    void whatWasAcknowledgedSurvivesPowerCuts(@TempDir Path directory) throws IOException {
+    void acknowledgedWritesSurvivePowerCuts(@TempDir Path directory) throws IOException {
         Outcome outcome = run(directory, program(), cuts(), false);
 
         System.out.println("power cuts, " + program().name() + ", " + outcome.summary);
         assertThat(outcome.violations).as(outcome.summary).isEmpty();
     }
 
-    /** The same test can fail: a member that does not wait for the disk loses what it acknowledged, and is found out. */
+    /** Shows that the test can fail: it detects the writes lost by a member that does not fsync. */
     @Test
     void aMemberThatDoesNotSyncIsCaught(@TempDir Path directory) throws IOException {
         // Without the sync before each load nothing at all would be left, not even to start from.
@@ -70,7 +70,7 @@ abstract class PowerCutContract {
         }
     }
 
-    /** A member that does not come up any more on what the cut left behind has lost even more. */
+    /** A failure to restart after the power cut also counts as data loss. */
     private static List<Violation> survived(CrashLoop loop, int cuts) {
         try {
             return loop.run(cuts);

@@ -15,10 +15,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A client like any other, on a thread of its own: a put, a linearizable get, and again. */
+/** An ordinary client that alternates puts and linearizable gets on its own thread. */
 final class Probe implements AutoCloseable {
     static final ByteString KEY = ByteString.copyFromUtf8("probe");
-    /** Can be looked for. */
+    /** A distinctive value that tests can search for. */
     static final String VALUE = "the-marked-value".repeat(6);
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -30,7 +30,7 @@ final class Probe implements AutoCloseable {
     private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
     private volatile boolean stopped;
 
-    /** Begins at once; the channel is its own. */
+    /** Starts immediately and takes ownership of the channel. */
     Probe(ManagedChannel channel, Metadata credentials) {
         this.channel = channel;
         this.kv = KVGrpc.newBlockingStub(channel)
@@ -68,7 +68,7 @@ final class Probe implements AutoCloseable {
         return this;
     }
 
-    /** What this share of the calls took at most. */
+    /** Returns the latency at the given quantile. */
     long millis(double share) {
         List<Long> sorted = List.copyOf(nanos).stream().sorted().toList();
         return TimeUnit.NANOSECONDS.toMillis(sorted.get((int) (share * (sorted.size() - 1))));

@@ -20,13 +20,13 @@ public final class ProcessCluster implements AutoCloseable {
         this(program, directory, size, ProcessMember::peerPort);
     }
 
-    /** With another port to advertise to the other members, such as that of a proxy before the one listened on. */
+    /** Creates a cluster whose members advertise a different peer port, such as that of a proxy. */
     public ProcessCluster(Program program, Path directory, int size, ToIntFunction<ProcessMember> advertisedPort) {
         this(program, directory, size, (Consumer<ProcessMember>)
                 member -> member.advertising(advertisedPort.applyAsInt(member)));
     }
 
-    /** Whose members speak TLS with each other, as the program's flags say. */
+    /** Creates a cluster with peer TLS, configured by the program's flags. */
     static ProcessCluster securedForPeers(Program program, Path directory, int size) {
         return new ProcessCluster(program, directory, size, (Consumer<ProcessMember>) ProcessMember::securedForPeers);
     }
@@ -88,7 +88,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        processes().filter(ProcessMember::isAlive).forEach(ProcessMember::kill); // all, though one may fail to close
+        processes().filter(ProcessMember::isAlive).forEach(ProcessMember::kill); // all first, since a close may fail
         processes().forEach(ProcessMember::close);
     }
 }

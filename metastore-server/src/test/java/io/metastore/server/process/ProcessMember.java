@@ -66,13 +66,13 @@ public final class ProcessMember implements AutoCloseable {
         return this;
     }
 
-    /** From its next start on. */
+    /** Uses the given program from the next start. */
     public ProcessMember runBy(Program other) {
         this.program = other;
         return this;
     }
 
-    /** Is told to the other members under another port than it listens on. */
+    /** Advertises a peer port other than the one that the member listens on. */
     ProcessMember advertising(int port) {
         this.advertisedPeerPort = port;
         this.initialCluster = name + "=" + peerUrl();
@@ -85,7 +85,7 @@ public final class ProcessMember implements AutoCloseable {
         return this;
     }
 
-    /** From its next start on it looks for members that are there already, if it has no data. */
+    /** From the next start, the member joins the existing cluster if it has no data. */
     public ProcessMember joiningAgain() {
         this.clusterState = "existing";
         return this;
@@ -129,7 +129,7 @@ public final class ProcessMember implements AutoCloseable {
         return this;
     }
 
-    /** The process was started and does not come to serve. */
+    /** Thrown if a started process does not become ready. */
     public static final class NotReady extends AssertionError {
 
         private static final long serialVersionUID = 1L;
@@ -139,7 +139,7 @@ public final class ProcessMember implements AutoCloseable {
         }
     }
 
-    /** Starts the process where it is expected to refuse; answers what it said before it exited by itself. */
+    /** Starts a process that is expected to refuse to start, waits for its exit and returns its output. */
     public String startRefused() {
         launch();
         Eventually.await(
@@ -163,7 +163,7 @@ public final class ProcessMember implements AutoCloseable {
         awaitExit(doomed);
     }
 
-    /** SIGTERM, and waits for the end. Answers the exit code. */
+    /** Sends SIGTERM, waits for the exit and returns the exit code. */
     public int stop() {
         Process doomed = running();
         doomed.destroy();
@@ -181,12 +181,12 @@ public final class ProcessMember implements AutoCloseable {
         signal("CONT");
     }
 
-    /** SIGQUIT: the JVM soon writes what each of its threads does to the member's log, and goes on. */
+    /** Sends SIGQUIT, so that the JVM writes a thread dump to the member's log and continues. */
     public void dumpThreads() {
         signal("QUIT");
     }
 
-    /** Since its last start. */
+    /** Whether the member has become ready since its last start. */
     public boolean hasBeenReady() {
         return logOfThisStart().contains(READY);
     }
@@ -220,7 +220,7 @@ public final class ProcessMember implements AutoCloseable {
         return scheme + "://" + endpoint();
     }
 
-    /** Where the other members are told to reach it. */
+    /** Returns the advertised peer URL. */
     public String peerUrl() {
         return peerScheme + "://127.0.0.1:" + advertisedPeerPort;
     }
@@ -239,7 +239,7 @@ public final class ProcessMember implements AutoCloseable {
         return channelBuilder().build();
     }
 
-    /** Of a channel as {@link #channel} makes it. */
+    /** Returns a builder with the settings of {@link #channel}. */
     public NettyChannelBuilder channelBuilder() {
         return NettyChannelBuilder.forAddress("127.0.0.1", clientPort)
                 .usePlaintext()
@@ -247,12 +247,12 @@ public final class ProcessMember implements AutoCloseable {
                 .maxInboundMessageSize(256 << 20);
     }
 
-    /** What the process said since its last start. */
+    /** Returns the process's output since its last start. */
     public String logOfThisStart() {
         return logFrom(logged);
     }
 
-    /** How many snapshots of its state ours has told of since its last start. */
+    /** Returns the number of snapshots that MetaStore has logged since its last start. */
     public int snapshotsTaken() {
         return (int) logOfThisStart()
                 .lines()
@@ -260,7 +260,7 @@ public final class ProcessMember implements AutoCloseable {
                 .count();
     }
 
-    /** Everything the process said so far, over all its starts. */
+    /** Returns the process's output across all starts. */
     public String log() {
         return logFrom(0);
     }
@@ -270,7 +270,7 @@ public final class ProcessMember implements AutoCloseable {
         return String.join("\n", lines.subList(Math.max(0, lines.size() - 40), lines.size()));
     }
 
-    /** Ends the process, and fails if ours has given away a secret: so that is looked for in whatever a test has done. */
+    /** Kills the process and fails if MetaStore has leaked a secret, so that every test checks for leaks. */
     @Override
     public void close() {
         if (isAlive()) {
@@ -306,7 +306,7 @@ public final class ProcessMember implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        // Nothing of the environment but what every process may count on: so it is known that no more is needed.
+        // Inherit only PATH, to prove that the server needs no other variable.
         builder.environment().keySet().retainAll(Set.of("PATH"));
         builder.environment().putAll(program.environment());
         try {
@@ -344,7 +344,7 @@ public final class ProcessMember implements AutoCloseable {
         }
     }
 
-    /** Waits until the process has ended by itself; false if it has not within the bound. */
+    /** Waits for the process to exit by itself. Returns false on timeout. */
     public boolean endsWithin(Duration bound) {
         return Eventually.holds(bound, () -> !isAlive());
     }

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What to start as a member: a command that takes etcd's flags, and the environment it gets besides PATH. */
+/** A member's command, which accepts etcd's flags, and its environment in addition to PATH. */
 public record Program(String name, List<String> command, Map<String, String> environment) {
 
     private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
@@ -26,7 +26,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         return new Program(name, longer, environment);
     }
 
-    /** Which may have no more than these open at a time, files and connections. */
+    /** Returns this program with a file descriptor limit. */
     Program withFileDescriptors(int most) {
         List<String> limited =
                 new ArrayList<>(List.of("sh", "-c", "ulimit -n %d && exec \"$0\" \"$@\"".formatted(most)));
@@ -34,7 +34,7 @@ public record Program(String name, List<String> command, Map<String, String> env
         return new Program(name, limited, environment);
     }
 
-    /** One more for the JVM of ours. */
+    /** Returns this program with an additional option for MetaStore's JVM. */
     public Program withJavaOption(String option) {
         return withEnvironment(JAVA_OPTIONS, (environment.getOrDefault(JAVA_OPTIONS, "") + " " + option).strip());
     }

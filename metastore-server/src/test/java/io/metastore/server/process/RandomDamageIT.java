@@ -31,8 +31,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whatever befalls one file of a member that is down, it ends and says why, or it has all that it had. It is alone, so that nobody
- * can bring back what is lost. Ten cases in the build; {@code -Ddamage.cases=200} for more, {@code -Dseed=N} for those of a seed.
+ * After any one file of a stopped member is corrupted, the member either exits with an explanation or has all its data.
+ * It has no peers that could restore lost data. A build runs ten cases; {@code -Ddamage.cases=200} runs more, and
+ * {@code -Dseed=N} sets the seed.
  */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
@@ -47,7 +48,7 @@ class RandomDamageIT {
     private static final Duration BOUND = Duration.ofSeconds(60);
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
-    /** It cannot start; it has met something fatal. Not what a JVM ends with that crashes. */
+    /** The exit codes for a failed start and a fatal error, but not for a JVM crash. */
     private static final List<Integer> EXIT_CODES = List.of(1, 3);
 
     private enum Outcome {
@@ -58,7 +59,7 @@ class RandomDamageIT {
     }
 
     @Test
-    void damageIsToldOrHarmless(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
+    void corruptionIsReportedOrHarmless(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
         System.out.printf("damage, seed %d, in %s%n", SEED, directory);
         Random random = new Random(SEED);
         Path data = directory.resolve("data");
@@ -99,7 +100,7 @@ class RandomDamageIT {
         FileTrees.copy(copy, data);
     }
 
-    /** Starts, writes, and is killed when all is told to be stable; answers what it has then. */
+    /** Starts the member, writes, and kills it once the log is marked stable. Returns the store's contents. */
     private static List<Object> live(ProcessMember member, Random random, long lease) {
         ManagedChannel channel = member.start().channel();
         try {
@@ -121,7 +122,7 @@ class RandomDamageIT {
                                 .build());
             }
             List<Object> content = contentOf(channel);
-            // Until the log has noted how far it is synced, damage to its last write cannot be told from a torn one.
+            // Until the log records its synced position, a corrupt last write looks like a torn write.
             Eventually.await(
                     BOUND,
                     () -> "the member's files are at rest",
@@ -159,7 +160,7 @@ class RandomDamageIT {
         return EXIT_CODES.contains(member.exitCode()) && !lastWords(member).isEmpty() ? told : Outcome.WRONG;
     }
 
-    /** The last line in which it complains. */
+    /** Returns the last log line that reports a problem. */
     private static String lastWords(ProcessMember member) {
         return member.logOfThisStart()
                 .lines()

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One watch on a stream of its own, and all that it was told. Guarded by its own monitor. */
+/** A watch on its own stream that records every response. Guarded by its own monitor. */
 public final class RecordedWatch implements ClientResponseObserver<WatchRequest, WatchResponse> {
 
     private final WatchCreateRequest request;
@@ -49,7 +49,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
 
     @Override
     public synchronized void onError(Throwable failure) {
-        // The server was killed; what came until then stands.
+        // The server was killed. The responses so far remain valid.
         ended = true;
     }
 
@@ -58,7 +58,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         ended = true;
     }
 
-    /** No more will come. */
+    /** Whether the stream has closed. */
     public synchronized boolean ended() {
         return ended;
     }
@@ -101,7 +101,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         }
     }
 
-    /** The same; false if it has not within the bound. */
+    /** Waits for all events up to the revision. Returns false on timeout. */
     public boolean reaches(long revision, Duration bound) {
         return Eventually.holds(bound, () -> {
             requestProgress();
@@ -109,7 +109,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         });
     }
 
-    /** The answer, if one comes, says up to which revision everything has been told. It is recorded like all others. */
+    /** Requests a progress notification, which is recorded like any other response if it arrives. */
     public void requestProgress() {
         send(WatchRequest.newBuilder()
                 .setProgressRequest(WatchProgressRequest.getDefaultInstance())

@@ -58,7 +58,7 @@ class RollingRestartIT {
     private final AtomicBoolean over = new AtomicBoolean();
 
     @Test
-    void clientsGoOnWhileMembersRestartInTurn(@TempDir Path directory) throws Exception {
+    void clientsAreServedDuringRollingRestart(@TempDir Path directory) throws Exception {
         Program program = Binaries.metastore();
         String release = System.getProperty("restart.from");
         Program initial = release == null ? program : Program.of(Binaries.OURS, Path.of(release));
@@ -183,8 +183,8 @@ class RollingRestartIT {
     }
 
     /**
-     * Writes keys that no other client writes, each time a higher number, and reads them: never may a lower one than was last
-     * acknowledged come back. What is unavailable it asks the next member.
+     * Writes increasing numbers to its own keys, and checks that no read returns less than the last acknowledged one.
+     * Fails over to the next member if one is unavailable.
      */
     private final class Client {
         private final List<ManagedChannel> channels;
@@ -250,7 +250,7 @@ class RollingRestartIT {
                     retried.computeIfAbsent(text(failed.getStatus()), any -> new AtomicLong())
                             .incrementAndGet();
                     member = (member + 1) % channels.size();
-                    // Not to try a member that is down ten thousand times a second.
+                    // Back off to avoid spinning on a stopped member.
                     LockSupport.parkNanos(AFTER_FAILURE_NANOS);
                 }
             }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a unit of {@code Type=notify} waits for. */
+/** Tests the readiness notification for systemd units with {@code Type=notify}. */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ServiceManagerIT {
@@ -40,21 +40,21 @@ class ServiceManagerIT {
     }
 
     @Test
-    void aSocketInTheFileSystemIsTold() throws Exception {
+    void notifiesFileSystemSocket() throws Exception {
         Path socket = directory.resolve("notify");
 
         tells(socket.toString(), socket.toString());
     }
 
     @Test
-    void aSocketOutsideOfTheFileSystemIsTold() throws Exception {
+    void notifiesAbstractSocket() throws Exception {
         String name = "metastore-" + UUID.randomUUID();
 
         tells("\0" + name, "@" + name);
     }
 
     @Test
-    void aManagerThatDoesNotListenHoldsNothingUp() {
+    void unreachableServiceManagerDoesNotBlockStartup() {
         Program program = Binaries.metastore().withEnvironment("NOTIFY_SOCKET", "/no/such/socket");
         try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start()) {
             member.stop();

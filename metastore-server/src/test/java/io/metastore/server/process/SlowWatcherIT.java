@@ -38,8 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * One watcher that never reads beside a thousand that do, while as much is written as goes: the member's memory stays where
- * it was, the others get all of it meanwhile, and so does the slow one when it reads at last.
+ * Runs one stalled watcher and a thousand healthy ones under maximum write load. The member's memory stays flat, the
+ * healthy watchers receive every event, and so does the stalled one when it finally reads.
  */
 @Isolated("It measures how the healthy watchers are served")
 @Tag("compat")
@@ -51,7 +51,7 @@ class SlowWatcherIT {
     private static final int IN_FLIGHT = 256;
     private static final int PUTS = Integer.getInteger("slow.watcher.puts", 100_000);
     private static final ByteString VALUE = ByteString.copyFrom(new byte[2_000]);
-    /** Of what the slow watcher leaves unread, 200 MB, at most this may be in the member's memory. */
+    /** The most memory that the member may use for the slow watcher's 200 MB of unread events. */
     private static final long BOUND_BYTES = 64 << 20;
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -79,7 +79,7 @@ class SlowWatcherIT {
     }
 
     @Test
-    void costsNobodyAnything() throws Exception {
+    void slowWatcherNeitherGrowsMemoryNorBlocksOtherWatchers() throws Exception {
         List<Reader> healthy = new ArrayList<>();
         for (int i = 0; i < HEALTHY; i++) {
             Reader reader = new Reader(true);
@@ -118,7 +118,7 @@ class SlowWatcherIT {
         }
     }
 
-    /** Puts at random keys; each key's share is what its watcher has to get. */
+    /** Puts random keys and counts the events that each key's watcher must receive. */
     private Load write(long seed) throws InterruptedException {
         Random random = new Random(seed);
         long[] putsOfKey = new long[HEALTHY];
@@ -179,7 +179,7 @@ class SlowWatcherIT {
         return ByteString.copyFrom("w/%04d".formatted(number), StandardCharsets.US_ASCII);
     }
 
-    /** Counts events and checks their order; until {@link #read}, one that does not read takes only the first answer. */
+    /** Counts events and checks their order. A stalled reader takes only the first response until {@link #read}. */
     private static final class Reader implements ClientResponseObserver<WatchRequest, WatchResponse> {
         private final boolean reads;
         private @Nullable ClientCallStreamObserver<WatchRequest> stream;

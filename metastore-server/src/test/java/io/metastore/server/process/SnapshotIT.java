@@ -60,7 +60,7 @@ class SnapshotIT {
     @TempDir
     Path directory;
 
-    /** What one run printed and how it ended. */
+    /** The exit code and output of a command. */
     private record Run(int exitCode, String out, String err) {
         /** The last line, which says what is wrong. */
         String error() {
@@ -73,7 +73,7 @@ class SnapshotIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"etcd", "metastore"})
-    void isTheSameStoreWhereverItComesFromAndGoesTo(String source) throws Exception {
+    void restoredStoreIsIdenticalForEverySourceAndTarget(String source) throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         List<String> before;
         try (ProcessMember member = member(program(source), "source").start()) {
@@ -114,7 +114,7 @@ class SnapshotIT {
         }
     }
 
-    /** A compaction takes most records out of the pages that the file had, and has the rest of them merged. */
+    /** Compaction removes most records from the restored file's pages and causes the pages to be merged. */
     private static void assertGoesOn(ProcessMember member) {
         put(member, "k0");
         long live = count(member);
@@ -129,9 +129,9 @@ class SnapshotIT {
         assertThat(count(member)).isEqualTo(live);
     }
 
-    /** Where most members are lost: each new one has the file, and is started with no word of the token. */
+    /** Recovery from quorum loss: each new member restores the same file and starts without the cluster token. */
     @Test
-    void aClusterOfThreeBeginsWithOneFile() throws Exception {
+    void threeMemberClusterRestoresFromOneSnapshot() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         List<String> before;
         try (ProcessMember member = member(Binaries.metastore(), "source").start()) {
@@ -174,9 +174,9 @@ class SnapshotIT {
         }
     }
 
-    /** Also behind the next snapshot: an etcd keeps a record without a key there. */
+    /** The bump must also survive the next snapshot, in which etcd stores it as a record without a key. */
     @Test
-    void aRevisionThatWasMovedOnIsWhereEtcdutlMovesIt() throws Exception {
+    void bumpedRevisionMatchesEtcdutl() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
         long before;
         try (ProcessMember member = member(Binaries.metastore(), "source").start()) {
@@ -242,7 +242,7 @@ class SnapshotIT {
     }
 
     @Test
-    void refusesInEtcdutlsWords() throws Exception {
+    void errorMessagesMatchEtcdutl() throws Exception {
         Path good = directory.resolve("good.db");
         try (ProcessMember member = member(Binaries.metastore(), "source").start()) {
             put(member, "a");
@@ -266,7 +266,7 @@ class SnapshotIT {
             command.addAll(arguments);
             String[] all = command.toArray(String[]::new);
             Run etcds = run(Binaries.etcdutl(), all);
-            run(Path.of("/bin/rm"), "-rf", free.toString()); // etcdutl leaves what it has begun
+            run(Path.of("/bin/rm"), "-rf", free.toString()); // etcdutl leaves partial output
             Run ours = run(launcher(), all);
             assertThat(ours.error()).as("%s", arguments).isEqualTo(etcds.error());
             assertThat(ours.exitCode()).as("%s", arguments).isEqualTo(etcds.exitCode());
@@ -274,7 +274,7 @@ class SnapshotIT {
         }
     }
 
-    // What is in a store
+    // Store contents
 
     private static void fill(ProcessMember member) throws Exception {
         ManagedChannel channel = member.channel();
@@ -425,7 +425,7 @@ class SnapshotIT {
         long on(KVGrpc.KVBlockingStub kv);
     }
 
-    /** As root where auth is on. */
+    /** Makes the call, as root if auth is enabled. */
     private static long withKv(ProcessMember member, Call call) {
         ManagedChannel channel = member.channel();
         try {

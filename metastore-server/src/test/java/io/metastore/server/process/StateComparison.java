@@ -23,10 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/**
- * What one member that is at rest says of its state, beside what a complete history says it must be: every key, the hash
- * over all revisions, what is attached to leases.
- */
+/** Compares an idle member's keys, hash of all revisions and lease attachments with a complete history. */
 public final class StateComparison {
 
     private static final Duration BOUND = Duration.ofSeconds(30);
@@ -45,7 +42,7 @@ public final class StateComparison {
         this.log = log;
     }
 
-    /** Answers what differs. The leases are those that must be there. */
+    /** Returns the differences. The given leases must exist. */
     public List<Violation> compare(Collection<Long> leases) {
         compareKeys();
         compareHash();
@@ -53,7 +50,7 @@ public final class StateComparison {
         return violations;
     }
 
-    /** As the member told it, -1 if never compacted. */
+    /** Returns the compact revision that the member reported, or -1 if it never compacted. */
     public long compactRevision() {
         return compactRevision;
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code metastore train}: later starts take their classes from what it wrote, as long as the program is the same. */
+/** Tests {@code metastore train}: later starts load classes from its AOT/CDS archive until the program changes. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TrainingIT {
@@ -29,7 +29,7 @@ class TrainingIT {
     Path directory;
 
     @Test
-    void laterStartsUseWhatWasLearntUntilTheProgramChanges() throws Exception {
+    void laterStartsUseClassArchiveUntilProgramChanges() throws Exception {
         Path home = directory.resolve("metastore");
         copy(Path.of(Binaries.metastore().command().get(0)).resolveSibling("..").normalize(), home);
         assertThat(classesFromFile(home, "untrained")).isEmpty();
@@ -37,7 +37,7 @@ class TrainingIT {
         ProcessBuilder train = new ProcessBuilder(home.resolve("bin/metastore").toString(), "train")
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("train.log").toFile());
-        // Every JVM has something to say on standard output then, as some have on some machines without being asked.
+        // Make every JVM write to standard output, as some do by default on some machines.
         train.environment().put("JAVA_TOOL_OPTIONS", "-Xlog:gc -Dmetastore.training.rounds=20");
         Process training = train.start();
         assertThat(training.waitFor(3, TimeUnit.MINUTES)).isTrue();
@@ -48,7 +48,7 @@ class TrainingIT {
 
         assertThat(classesFromFile(home, "trained"))
                 .hasSizeGreaterThan(500)
-                // What a process needs before its member starts is learnt too.
+                // The archive also includes classes that are loaded before the member starts.
                 .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "))
                 .anyMatch(line -> line.contains(" io.metastore.server.audit.AuditPages "));
         assertThat(classesFromFile(home, "watched", Failpoint.javaOption(directory)))
@@ -69,7 +69,7 @@ class TrainingIT {
         assertThat(classesFromFile(home, "changed")).isEmpty();
     }
 
-    /** Which of the program's classes a start takes from the file, without the JDK's own, which has one anyway. */
+    /** Returns the classes that a start loads from the archive, except the JDK's, which have a default archive. */
     private List<String> classesFromFile(Path home, String name, String... options) throws IOException {
         Path classes = directory.resolve(name + ".classes");
         Program program = Program.of("metastore", home.resolve("bin/etcd"))

@@ -13,8 +13,8 @@ import java.util.Random;
 import java.util.stream.LongStream;
 
 /**
- * Random requests that a checker can find again: each value is the id of its call, a dot, and filling; and what deletes puts
- * a marker along.
+ * Generates random requests that a checker can trace. Each value is the call ID, a dot and padding. A request that
+ * deletes also puts a marker.
  */
 public final class Workload {
 
@@ -52,7 +52,7 @@ public final class Workload {
                     .build();
         }
         if (choice < 75) {
-            // Two different keys, a range that goes, and something of every kind to tear apart.
+            // Two puts and a range delete, to expose a non-atomic transaction.
             return TxnRequest.newBuilder()
                     .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete()))
                     .addSuccess(op(put(ByteString.copyFromUtf8("marker/%02d".formatted(client)), id, 0)))

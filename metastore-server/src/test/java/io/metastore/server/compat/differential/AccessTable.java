@@ -34,8 +34,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Who may do what, as a table: a line for each call, a column for each kind of caller. What etcd answers is kept in {@code
- * access.txt}, so that a change of it is seen, and checked where there is no etcd.
+ * An authorization table with a row per call and a column per kind of caller. {@code access.txt} stores etcd's results,
+ * so that changes are visible and the table can be checked without etcd.
  */
 final class AccessTable {
     private static final String ADMIN = "admin";
@@ -43,19 +43,25 @@ final class AccessTable {
     /** "other-keys" may read and write from m to n. */
     private static final List<String> CALLERS = List.of("nobody", "garbage", "expired", "no-role", "other-keys", ADMIN);
 
-    /** Would end etcd, its quorum, the table, or never. All but the last have another line. */
+    /**
+     * Calls that would crash etcd, break its quorum, invalidate the table or never return. All but the last have
+     * another row.
+     */
     private static final List<String> NOT_FOR_ADMIN = List.of("Alarm", "MemberAdd", "AuthDisable", "Observe");
 
     private final String tokenOptions;
     private final List<String> lines = new ArrayList<>();
     private Channel server;
 
-    /** With a file in this directory. */
+    /** Writes the JWT signing key to the directory. */
     AccessTable(Path directory) throws IOException {
         tokenOptions = "jwt,sign-method=HS256,priv-key=" + Files.writeString(directory.resolve("secret"), "shared");
     }
 
-    /** What the server has to have as {@code --auth-token}: tokens are signed here, also one that has expired. */
+    /**
+     * Returns the {@code --auth-token} value that the server needs, since this class signs tokens, including an expired
+     * one.
+     */
     String tokenOptions() {
         return tokenOptions;
     }
@@ -66,7 +72,7 @@ final class AccessTable {
         }
     }
 
-    /** Asks a server that has no users yet. */
+    /** Builds the table from a server that has no users yet. */
     String of(Channel itsChannel) {
         server = itsChannel;
         enableWithUsers();
@@ -128,7 +134,7 @@ final class AccessTable {
         return word(answer.isOk() ? "" : answer.code() + " " + answer.text());
     }
 
-    /** Who is let through may still be refused for what he asks: that is "let in" too. */
+    /** An authorized call that fails for another reason also counts as "let in". */
     private static String word(String refusal) {
         if (refusal.contains("user name is empty")) {
             return "no-user";
@@ -159,7 +165,7 @@ final class AccessTable {
         };
     }
 
-    /** Some of the calls change it. */
+    /** Returns the current auth revision, which some of the calls change. */
     private long authRevision() {
         return Rpc.of(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance())
                 .withMetadata("token", signed(ADMIN, Integer.MAX_VALUE, Instant.now()))

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** We answer as the table says; {@link AuthIT} shows that etcd does. */
+/** MetaStore's responses match the access table. {@link AuthIT} checks the same for etcd. */
 @Timeout(120)
 @Tag("member")
 class AccessTableTest {
     @Test
-    void everyCallerIsAnsweredAsTheTableSays(@TempDir Path directory) throws Exception {
+    void responsesMatchAccessTableForEveryCaller(@TempDir Path directory) throws Exception {
         AccessTable table = new AccessTable(directory);
         try (MetaStoreServer server = MetaStoreServer.builder()
                 .dataDir(directory.resolve("data"))

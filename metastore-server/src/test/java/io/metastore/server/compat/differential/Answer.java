@@ -6,7 +6,7 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** All that a server said to one call: its messages in order, and how it ended. */
+/** A server's complete response to one call: its messages in order and its final status. */
 record Answer(List<Message> messages, Status.Code code, String text) {
 
     Answer {

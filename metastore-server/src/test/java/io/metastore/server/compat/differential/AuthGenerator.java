@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Random users, roles and permissions, auth turned on and off, and what users ask meanwhile: everybody everything, with the
- * token got last, with none, or with garbage.
+ * Generates random users, roles and permissions, and toggles auth. Meanwhile every user makes every kind of request,
+ * with the latest token, no token or an invalid one.
  */
 final class AuthGenerator {
     private static final String[] USERS = {"root", "u1", "u2", "u3"};
@@ -148,7 +148,7 @@ final class AuthGenerator {
         }
     }
 
-    /** Root is left a way in. */
+    /** Keeps root's password fixed so that root can always log in. */
     private String passwordFor(String user) {
         return user.equals("root") ? "p" : rarely("", pick(PASSWORDS));
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may do what, at a real etcd and at us: every method for every kind of caller. */
+/** Compares authorization in etcd and MetaStore for every method and kind of caller. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class AuthIT {
@@ -32,8 +32,8 @@ class AuthIT {
     Path directory;
 
     /**
-     * With auth on: for nobody, for garbage, for a token that has ended, for a user without roles, for one who may read and write
-     * other keys, and for one with the root role.
+     * With auth enabled, calls with no token, an invalid token and an expired token, and as users with no role, with
+     * access to other keys and with the root role.
      */
     @Test
     void everyMethodForEveryCaller() {
@@ -88,13 +88,13 @@ class AuthIT {
     }
 
     @Test
-    void etcdAnswersAsTheTableSays() throws Exception {
+    void etcdResponsesMatchAccessTable() throws Exception {
         AccessTable table = new AccessTable(directory);
         try (ProcessMember etcd = member(Binaries.etcd().withFlags("--auth-token=" + table.tokenOptions()), "etcd")) {
             ManagedChannel channel = etcd.channel();
             String answered = table.of(channel);
             channel.shutdownNow();
-            // To take the place of the table when calls are added.
+            // Replace the checked-in table with this file when calls are added.
             Files.writeString(Path.of("target", "access.txt"), answered);
             assertThat(answered).isEqualTo(AccessTable.expected());
         }

@@ -41,7 +41,7 @@ final class AuthRun {
         return enabled;
     }
 
-    /** As the user, with the token it got last; with none if it never got one. If that is not good any more, it gets another. */
+    /** Calls with the user's latest token, if any. Authenticates again if that token is no longer valid. */
     Answer call(String user, Rpc rpc) {
         Tokens known = tokens.get(user);
         run.remember("as '" + user + "':");
@@ -65,7 +65,7 @@ final class AuthRun {
         return rpc -> rpc.withMetadata("token", token);
     }
 
-    /** The first answer to the creation of a watch, compared. */
+    /** Creates a watch on both sides and compares the first responses. */
     void watch(String user, WatchCreateRequest request) {
         Tokens known = tokens.getOrDefault(user, new Tokens("", ""));
         run.remember("as '" + user + "': watch " + request);
@@ -91,7 +91,7 @@ final class AuthRun {
         }
     }
 
-    /** With the password that is known of it, right or not. */
+    /** Authenticates with the user's last known password, which may be wrong. */
     void authenticate(String user) {
         authenticate(user, passwords.getOrDefault(user, "none"));
     }

@@ -1,6 +1,6 @@
 package io.metastore.server.compat.differential;
 
-/** The two sides do not say the same, or one breaks a promise that needs no other side to compare with. */
+/** Thrown if the two servers respond differently, or one violates an invariant by itself. */
 final class Difference extends AssertionError {
 
     private static final long serialVersionUID = 1L;

@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The same random requests to a real etcd and to us: equal answers, equal errors, equal events.
+ * Sends the same random requests to etcd and MetaStore, and expects equal responses, errors and events.
  *
- * <p>{@code -Dseed=} takes up a run again, {@code -Ddifferential.requests=} sets how many there are over all services.
+ * <p>{@code -Dseed=} reproduces a run. {@code -Ddifferential.requests=} sets the total across all services.
  */
 @Tag("compat")
 @Timeout(value = 50, unit = TimeUnit.MINUTES)
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DifferentialIT {
 
     private static final int REQUESTS = Integer.getInteger("differential.requests", 20_000);
-    /** With each kind of tokens. */
+    /** The number of auth requests per token type. */
     private static final int OF_USERS = REQUESTS / 8;
 
     private static final int OF_QUEUES = REQUESTS / 20;
@@ -61,7 +61,7 @@ class DifferentialIT {
 
     /** Guards against a comparison that is wrong about etcd, or depends on timing. */
     @Test
-    void etcdAnswersAsEtcdDoes() {
+    void twoEtcdServersRespondIdentically() {
         int steps = Integer.getInteger("differential.etcd.requests", OF_KEYS / 5);
         compare("etcd", Binaries.etcd(), steps, run -> run.run(steps, RARITY_EVERY, RESTARTS));
     }
@@ -88,7 +88,7 @@ class DifferentialIT {
                 Binaries.metastore(),
                 OF_QUEUES,
                 run -> run.repeat(OF_QUEUES, new QueueGenerator(SEED, run, new QueueRun(run))::step));
-        calls.remove(KVGrpc.getRangeMethod().getFullMethodName()); // made to know who waits, many for each step
+        calls.remove(KVGrpc.getRangeMethod().getFullMethodName()); // many per step, to find the waiters
         TALLY.add(calls);
     }
 
@@ -104,7 +104,7 @@ class DifferentialIT {
         TALLY.add(run.calls());
     }
 
-    /** Real etcd and another, both started with these flags. Answers how often each method was called. */
+    /** Compares etcd with another server, both started with these flags. Returns the call count per method. */
     private Map<String, Integer> compare(
             String what, Program other, int steps, Consumer<LockStep> test, String... flags) {
         System.out.printf("differential: %s, seed %d, %d steps%n", what, SEED, steps);
@@ -120,7 +120,7 @@ class DifferentialIT {
     }
 
     private ProcessMember member(Program program, String name, String... flags) {
-        // What is compared is answers, not durability; and idle watchers are to be told how far they are soon enough.
+        // Durability is not compared, so skip fsync. Idle watchers need frequent progress notifications.
         return new ProcessMember(
                 program.withFlags("--unsafe-no-fsync", "--watch-progress-notify-interval=1s", "--bcrypt-cost=4")
                         .withFlags(flags),

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Differences that random requests once found, each as short as it goes, and what those do not ask. */
+/** Minimal reproductions of differences found by random requests, plus cases that those requests do not cover. */
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class DifferentialRegressionIT {
@@ -107,7 +107,7 @@ class DifferentialRegressionIT {
         watches.close(run.fence());
     }
 
-    /** Where no key is kept etcd's hash leaves out nothing of what a compaction has left, and it counts such a key as none. */
+    /** If no key is kept, etcd hashes every record left by compaction. It does not count such a key as kept. */
     @ParameterizedTest
     @ValueSource(strings = {"k1", "new"})
     void hashOfARevisionThatDeletesAllAndPutsAKey(String key) {
@@ -186,7 +186,7 @@ class DifferentialRegressionIT {
         }
     }
 
-    /** With a field that nobody knows. */
+    /** Pads the request with an unknown protobuf field. */
     private static Message padded(Message.Builder request, ByteString with) {
         UnknownFieldSet.Field field =
                 UnknownFieldSet.Field.newBuilder().addLengthDelimited(with).build();
@@ -204,7 +204,7 @@ class DifferentialRegressionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "other"})
-    void healthIsToldToWhoWatchesIt(String service) {
+    void healthWatchReportsStatus(String service) {
         HealthCheckRequest request =
                 HealthCheckRequest.newBuilder().setService(service).build();
 
@@ -229,10 +229,10 @@ class DifferentialRegressionIT {
         run.call(Rpc.of(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance()));
     }
 
-    /** etcd 3.7.3 does not survive this one, so it is not asked. */
+    /** This request crashes etcd 3.7.3, so only MetaStore receives it. */
     @ParameterizedTest
     @ValueSource(strings = {"ignore_value", "ignore_lease"})
-    void putThatKeepsWhatTheSameTxnDeletedDoesNoHarm(String option) {
+    void ignoreValueOrLeaseOnKeyDeletedInSameTxnIsHarmless(String option) {
         put("k1", "old");
         PutRequest.Builder put = PutRequest.newBuilder().setKey(Keys.utf8("k1"));
         TxnRequest txn =
@@ -251,7 +251,7 @@ class DifferentialRegressionIT {
         assertThat(after.message(RangeResponse.class).getHeader().getRevision()).isEqualTo(answer.isOk() ? 3 : 2);
     }
 
-    /** etcd 3.7.3 loses the key, and ends when it is read, so it is not asked. */
+    /** etcd 3.7.3 loses the key and crashes when it is read, so only MetaStore is tested. */
     @Test
     void keyPutAgainInTheRevisionThatDeletedItOutlivesACompactionToIt() {
         put("k1", "old");

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The comparison bites: an etcd that answers wrongly in one place, once in a few answers, is told from etcd. */
+/** The comparison detects an etcd whose responses occasionally have one injected error. */
 @Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class DifferentialSelfCheckIT {
 
-    /** With it every lie has its occasion within some hundred steps. */
+    /** With this seed, every injected error occurs within a few hundred steps. */
     private static final long SEED = 3;
 
     private static final int ENOUGH_STEPS = 4_000;
@@ -32,7 +32,7 @@ class DifferentialSelfCheckIT {
     @TempDir
     Path directory;
 
-    /** Some, others in each build, unless asked for more: {@code -Ddifferential.lies=1000} takes all. */
+    /** Returns a different random sample in each build. {@code -Ddifferential.lies=1000} selects all. */
     static List<Lie> lies() {
         List<Lie> lies = new ArrayList<>(Lie.all());
         long seed = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
@@ -42,7 +42,7 @@ class DifferentialSelfCheckIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("lies")
-    void findsTheLie(Lie lie) {
+    void detectsAlteredResponse(Lie lie) {
         try (ProcessMember a = member("a").start();
                 ProcessMember b = member("b").start();
                 LyingProxy proxy = new LyingProxy(b.channel(), lie, EVERY);

@@ -22,7 +22,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.server.process.Eventually;
 import java.time.Duration;
 
-/** The steps that are several calls long. Between them nothing else happens, so what time does can be waited for. */
+/** Steps that consist of several calls. No other request runs in between, so they can wait for timers. */
 final class Episodes {
 
     private static final Duration EXPIRY_SLACK = Duration.ofSeconds(20);
@@ -48,7 +48,7 @@ final class Episodes {
         }
     }
 
-    /** One lease with keys and some without: those may end in any order, so only one may change the revision. */
+    /** Leases may expire in any order, so only one of them has keys and changes the revision. */
     private void leaseExpires() {
         long[] ttls = {3, 0, -5, 1, Long.MIN_VALUE};
         long granted = System.nanoTime();
@@ -90,7 +90,7 @@ final class Episodes {
         run.mix().barrier(run.fence());
     }
 
-    /** Waits until the lease has ended by time, and fails if that came early. */
+    /** Waits until the lease expires, and fails if it expires early. */
     static void awaitExpiry(Side side, long lease, long grantedNanos, long ttlSeconds) {
         Rpc question = timeToLive(lease);
         Eventually.await(
@@ -155,7 +155,7 @@ final class Episodes {
                         .build()));
     }
 
-    /** The two ids differ, so the answers are looked at here: positive, new, and good for what an id is good for. */
+    /** The servers choose different IDs, so each ID is checked separately: it must be positive, new and usable. */
     private void serverChosenLease() {
         for (Side side : new Side[] {run.first(), run.second()}) {
             Answer granted = on(
@@ -180,7 +180,7 @@ final class Episodes {
         run.call(Rpc.of(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()));
     }
 
-    /** On this side alone; fails if it refuses. */
+    /** Makes the call on one side only, and fails on an error. */
     static Answer on(Side side, Rpc rpc) {
         Answer answer = rpc.on(side.channel()).join();
         if (!answer.isOk()) {

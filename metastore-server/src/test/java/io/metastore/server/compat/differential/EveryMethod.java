@@ -62,10 +62,10 @@ import io.metastore.api.rpc.WatchGrpc;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One request of each method, for whoever wants to know who may make it. */
+/** One request per method, for authorization tests. */
 final class EveryMethod {
 
-    /** Beside a permission for all from m to n: within it, all of it, beyond it at either end or both, and without an end. */
+    /** Ranges relative to a permission on [m, n): inside, equal, exceeding one or both ends, and unbounded. */
     static final List<Keys.Range> RANGES = List.of(
             range("m", ""),
             range("n", ""),
@@ -97,7 +97,9 @@ final class EveryMethod {
                 .toList();
     }
 
-    /** One of each method that we serve, none of which takes away what the others need. Those about keys are about this one. */
+    /**
+     * Returns one call per supported method. No call removes what another needs, and key requests use the given key.
+     */
     static List<Rpc> harmless(ByteString key) {
         return List.of(
                 Rpc.of(
@@ -223,7 +225,7 @@ final class EveryMethod {
                                 .build()));
     }
 
-    /** What can be asked of a range. */
+    /** Returns the calls that operate on a key range. */
     static List<Rpc> ofRange(Keys.Range range) {
         RangeRequest get = RangeRequest.newBuilder()
                 .setKey(range.key())
@@ -252,8 +254,8 @@ final class EveryMethod {
     }
 
     /**
-     * Only for those who are not let through: what would not end, change the cluster, or let everybody through; and an
-     * alarm with an action that nobody knows, which from an administrator ends the process of etcd 3.7.3.
+     * Returns calls for unauthorized callers only. If allowed, they would block forever, change the cluster or disable
+     * auth. One is an alarm with an unknown action, which crashes etcd 3.7.3 when an administrator sends it.
      */
     static List<Rpc> refused() {
         return List.of(

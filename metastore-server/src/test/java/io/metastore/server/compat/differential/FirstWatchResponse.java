@@ -14,13 +14,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** What a server says to the creation of a watch; the watch is not kept. */
+/** Captures a server's first response to a watch create request, and discards the watch. */
 final class FirstWatchResponse extends ClientCall.Listener<WatchResponse> {
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
 
     private FirstWatchResponse() {}
 
-    /** An empty token is none. */
+    /** An empty token makes the call unauthenticated. */
     static Answer of(Channel channel, WatchCreateRequest request, String token) {
         FirstWatchResponse response = new FirstWatchResponse();
         ClientCall<WatchRequest, WatchResponse> call = channel.newCall(

@@ -12,7 +12,7 @@ import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import java.util.Random;
 
-/** Chooses the next step: the same steps for the same seed, as long as the answers are the same. */
+/** Chooses the next step. The same seed and responses produce the same steps. */
 final class Generator {
 
     /** While an alarm is on, most writes are refused; it is not left on for long. */
@@ -127,7 +127,7 @@ final class Generator {
         return Rpc.of(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
     }
 
-    /** Leases that outlast the run; how one ends by time is an episode of its own. */
+    /** Grants leases that outlast the run. A separate episode covers expiry. */
     private LeaseGrantRequest grant() {
         long id = random.nextInt(20) == 0 ? random.nextLong() : 1 + random.nextInt(LEASE_IDS);
         long ttl =

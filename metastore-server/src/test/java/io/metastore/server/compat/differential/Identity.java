@@ -1,4 +1,4 @@
 package io.metastore.server.compat.differential;
 
-/** What a server is called: two servers cannot share it, so it is taken out of answers before they are compared. */
+/** A server's IDs and URLs. They differ between servers, so they are masked before responses are compared. */
 record Identity(long clusterId, long memberId, String clientUrl, String peerUrl) {}

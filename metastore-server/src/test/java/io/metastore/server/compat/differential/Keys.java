@@ -3,7 +3,7 @@ package io.metastore.server.compat.differential;
 import com.google.protobuf.ByteString;
 import java.util.Random;
 
-/** Random keys, ranges and values: few enough that requests meet each other, odd enough that none is a special case. */
+/** Random keys, ranges and values: few enough that requests collide, and varied enough to cover edge cases. */
 final class Keys {
 
     /** A range as requests give it. */
@@ -72,7 +72,7 @@ final class Keys {
         if (choice < 90) {
             return new Range(ByteString.EMPTY, ZERO);
         }
-        return new Range(key(), key()); // every second one is empty or upside down
+        return new Range(key(), key()); // half are empty or inverted
     }
 
     /** A range that leaves most keys alone. */
@@ -94,7 +94,7 @@ final class Keys {
             return ByteString.EMPTY;
         }
         if (choice < 60) {
-            return utf8("v" + random.nextInt(5)); // equal values, for compares and sorts to meet
+            return utf8("v" + random.nextInt(5)); // duplicates for compares and sort ties
         }
         int size = choice < 190 ? random.nextInt(64) : random.nextInt(16 << 10);
         byte[] bytes = new byte[size];

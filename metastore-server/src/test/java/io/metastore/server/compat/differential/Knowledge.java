@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What the answers of the first side taught about the state of both: enough to ask the next interesting question. */
+/** The state of both servers as inferred from the first one's responses, used to choose useful requests. */
 final class Knowledge {
 
-    /** How far the clocks of a lease on the two sides may be apart: between two calls, and for an order to be sure. */
+    /** Tolerances for lease timer skew between the sides: between two calls, and for a certain expiry order. */
     private static final Duration CALL_BLUR = Duration.ofSeconds(2);
 
     private static final Duration ORDER_BLUR = Duration.ofSeconds(3);
@@ -61,7 +61,7 @@ final class Knowledge {
         return alarmed;
     }
 
-    /** True if the first lease surely ends before the second: by more than timing may blur. */
+    /** Whether the first lease expires before the second by more than the timing tolerance. */
     boolean endsBefore(long lease, long other) {
         KnownLease first = leases.get(lease);
         KnownLease second = leases.get(other);
@@ -120,7 +120,7 @@ final class Knowledge {
         alarmed = false;
     }
 
-    /** After a restart each lease has its whole time again, on each side from when that side was up again. */
+    /** A restart resets each lease to its full TTL, counted from when that side came back up. */
     void restarted(Duration took) {
         compactedBeforeRestart.addAll(compactions);
         restartBlur = restartBlur.plus(took);

@@ -18,8 +18,8 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * All that two servers may say differently, and why. Each entry rewrites a pair of messages so that what remains must be
- * equal; nothing else is left out of the comparison.
+ * The permitted differences between two servers' responses, with reasons. Each entry normalizes a pair of messages,
+ * which must then be equal. Nothing else is excluded from the comparison.
  */
 enum KnownDifference {
     HEADER_IDS("cluster, member and term belong to the server; that they are set or not set is compared, and that they"
@@ -155,13 +155,13 @@ enum KnownDifference {
                     && compactRevision(first) != compactRevision(second);
         }
 
-        /** 0, which none has, of a refusal. */
+        /** Returns the compact revision, or the otherwise unused value 0 for an error. */
         private long compactRevision(Answer answer) {
             return answer.isOk() ? answer.message(HashKVResponse.class).getCompactRevision() : 0;
         }
     };
 
-    /** The two answers to one request. */
+    /** The two responses to one request. */
     record Pair(Message first, Message second) {}
 
     private final String reason;
@@ -176,7 +176,7 @@ enum KnownDifference {
 
     abstract Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge);
 
-    /** True where different answers are both right. */
+    /** Whether both responses are correct although they differ. */
     boolean excuses(Rpc rpc, Answer first, Answer second, Knowledge knowledge) {
         return false;
     }
@@ -194,7 +194,7 @@ enum KnownDifference {
         return levelled;
     }
 
-    /** Replaces ids in the header, and in headers of nested answers, by 1 where they are the server's own. */
+    /** Replaces the server's own IDs with 1 in the header and in the headers of nested responses. */
     static Message maskHeaders(Message message, Identity self) {
         if (message instanceof ResponseHeader header) {
             return maskHeader(header, self);

@@ -48,11 +48,11 @@ final class KvGenerator {
         return request.build();
     }
 
-    /** As it is asked of RangeStream, which knows no sort and no filters: so mostly without. */
+    /** Returns a RangeStream request, usually without sorting and filters, which RangeStream does not support. */
     RangeRequest stream(Knowledge knowledge) {
         RangeRequest request = range(knowledge);
         if (random.nextInt(10) == 0) {
-            // A target without an order is not asked for: KnownDifference.STREAM_SORTED_WITHOUT_ORDER.
+            // Avoid a sort target without an order: KnownDifference.STREAM_SORTED_WITHOUT_ORDER.
             return request.getSortOrder() == RangeRequest.SortOrder.NONE
                     ? request.toBuilder().clearSortTarget().build()
                     : request;
@@ -117,7 +117,7 @@ final class KvGenerator {
                 .build();
     }
 
-    /** Larger than a request of the log may be: a little, or more than the transport takes. */
+    /** Returns a request just above the Raft request size limit, or above the transport's limit. */
     Rpc tooLarge() {
         int size = random.nextBoolean() ? (1536 << 10) + random.nextInt(100_000) : (2048 << 10) + random.nextInt(1_000);
         ByteString large = ByteString.copyFrom(new byte[size]);
@@ -149,7 +149,7 @@ final class KvGenerator {
         return leases.isEmpty() || random.nextInt(12) == 0 ? UNKNOWN_LEASE : leases.get(random.nextInt(leases.size()));
     }
 
-    /** Of a read: mostly now, often in the history that is kept, sometimes below or above it. */
+    /** Returns a revision to read: usually current, often historical, sometimes compacted or in the future. */
     long revision(Knowledge knowledge) {
         int choice = random.nextInt(100);
         if (choice < 60) {

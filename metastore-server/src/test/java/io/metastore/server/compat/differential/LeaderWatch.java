@@ -15,7 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The same election observed on both sides: what was told since it was last asked. */
+/** Observes the same election on both sides and buffers the responses. */
 final class LeaderWatch {
     private final String name;
     private final Side first;
@@ -36,13 +36,13 @@ final class LeaderWatch {
         return name;
     }
 
-    /** The leader that it was last told of. */
+    /** Returns the last observed leader. */
     @Nullable
     KeyValue seen() {
         return seen;
     }
 
-    /** What each side tells until it names this leader. */
+    /** Returns each side's responses up to the one that names this leader. */
     List<Answer> toldUpTo(KeyValue leader, Duration bound) {
         seen = leader;
         return List.of(toldUpTo(leader, first, toldByFirst, bound), toldUpTo(leader, second, toldBySecond, bound));

@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** One way to answer wrongly. The comparison must notice each of them. */
+/** An error to inject into responses. The comparison must detect every such error. */
 final class Lie {
 
     private final String name;

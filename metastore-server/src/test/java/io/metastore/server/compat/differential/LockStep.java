@@ -26,15 +26,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Takes each step on both sides, waits for both, and compares. The first difference ends the run: it says the seed, the
- * number of the step, the steps that led there and both answers. The same seed and options lead there again.
+ * Runs each step on both sides and compares the results. The first difference fails the run and reports the seed, the
+ * step number, the preceding steps and both responses. The same seed and options reproduce it.
  */
 final class LockStep {
 
     private static final int BARRIER_EVERY = 250;
     private static final int TOLD_EVERY = 10_000;
     private static final int REMEMBERED_STEPS = 40;
-    /** For whoever wants to see more than the first different answer; the run fails all the same. */
+    /** The number of differences to continue past, for debugging. The run still fails. */
     private static final int TOLERATED = Integer.getInteger("differential.tolerate", 0);
 
     private static final Duration COMPACTION_BOUND = Duration.ofSeconds(30);
@@ -62,7 +62,7 @@ final class LockStep {
         this.episodes = new Episodes(this);
     }
 
-    /** @param rarityEvery how many steps lie between two of the things that take seconds */
+    /** @param rarityEvery the number of steps between two of the rare steps that take seconds */
     void run(int requests, int rarityEvery, int restarts) {
         int restartEvery = restarts == 0 ? Integer.MAX_VALUE : Math.max(1, requests / (restarts + 1));
         reporting(() -> {
@@ -117,18 +117,18 @@ final class LockStep {
         return steps;
     }
 
-    /** What the two sides said to the last call, as they said it. */
+    /** Returns both sides' unmodified responses to the last call. */
     List<Answer> latest() {
         return latest;
     }
 
-    /** What was asked and refused, for the reader to see that the run was worth its time. */
+    /** Summarizes the calls and errors, to show what the run covered. */
     String summary() {
         return "steps %d, revision %d, compactions %d%ncalls %s%nerrors %s%nepisodes %s"
                 .formatted(steps, knowledge.revision(), knowledge.compactions().size(), calls, errors, played);
     }
 
-    /** How many requests both sides answered alike, by full name of the method. */
+    /** Returns the number of requests with matching responses, by full method name. */
     Map<String, Integer> calls() {
         return calls;
     }
@@ -149,12 +149,12 @@ final class LockStep {
         return second;
     }
 
-    /** Makes the call on both sides at once, compares, and answers what the first side said. */
+    /** Calls both sides concurrently, compares the responses and returns the first side's. */
     Answer call(Rpc rpc) {
         return call(rpc, UnaryOperator.identity(), UnaryOperator.identity());
     }
 
-    /** The same, where each side gets the call with something of its own, such as a token. */
+    /** Calls both sides with a per-side change to the request, such as a token. */
     Answer call(Rpc rpc, UnaryOperator<Rpc> forFirst, UnaryOperator<Rpc> forSecond) {
         remember(rpc.toString());
         calls.merge(rpc.method().getFullMethodName(), 1, Integer::sum);
@@ -171,14 +171,14 @@ final class LockStep {
         return a;
     }
 
-    /** For answers that did not come at once: fails unless they are equal. */
+    /** Compares the responses of a call that had blocked, and fails if they differ. */
     void compareAnswers(Rpc rpc, Answer a, Answer b) {
         remember("answered " + rpc);
         calls.merge(rpc.method().getFullMethodName(), 1, Integer::sum);
         compare(rpc, a, b);
     }
 
-    /** A revision that is newer than all that went before, and that no watch waits for any more. */
+    /** Writes and returns a new revision that is at or above every watch's start revision. */
     long fence() {
         boolean done;
         do {
@@ -186,13 +186,13 @@ final class LockStep {
                     .setKey(Keys.utf8("zz/fence"))
                     .setValue(Keys.utf8(Integer.toString(steps)))
                     .build();
-            // Refused while an alarm is on; then nothing is new, either.
+            // The put is rejected during an alarm, but then there are no new revisions either.
             done = !call(Rpc.of(KVGrpc.getPutMethod(), put)).isOk() || knowledge.revision() >= mix.latestStart();
         } while (!done);
         return knowledge.revision();
     }
 
-    /** The last steps, for the report of whoever made them himself. */
+    /** Returns the most recent steps, for callers that run their own steps and report failures. */
     String lately() {
         return lately.stream().map(step -> "  " + step).collect(Collectors.joining("\n"));
     }
@@ -211,7 +211,7 @@ final class LockStep {
                 compact(call.rpc());
             } else {
                 if (call.rpc().request() instanceof AlarmRequest alarm && alarm.getAction() == AlarmAction.ACTIVATE) {
-                    mix.barrier(fence()); // there may be no fence while it is on
+                    mix.barrier(fence()); // an alarm can block the fence put
                 }
                 call(call.rpc());
             }
@@ -249,9 +249,8 @@ final class LockStep {
     }
 
     /**
-     * What a watch that is still catching up gets depends on whether the compaction overtakes it, so all are brought up to
-     * date before. And the hash of the compact revision changes its meaning when the erasing behind it is done, so that is
-     * waited for.
+     * Lets all watches catch up first, because a lagging watch would race with the compaction. Then waits for physical
+     * compaction, which changes the meaning of the hash at the compact revision.
      */
     private void compact(Rpc rpc) {
         mix.barrier(fence());

@@ -26,7 +26,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Passes every call on to a server, and what it answers back; but changes one in so many of the answers that fit a lie. */
+/** Forwards calls to a server, and injects an error into a fraction of the responses to which it applies. */
 final class LyingProxy implements AutoCloseable {
 
     private static final List<ServiceDescriptor> SERVICES = List.of(
@@ -66,7 +66,7 @@ final class LyingProxy implements AutoCloseable {
                 .build();
     }
 
-    /** How many answers were changed. */
+    /** Returns the number of altered responses. */
     int told() {
         return told.get();
     }

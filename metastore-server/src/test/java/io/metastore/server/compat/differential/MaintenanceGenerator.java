@@ -63,7 +63,7 @@ final class MaintenanceGenerator {
         return HashKVRequest.newBuilder().setRevision(revision).build();
     }
 
-    /** Only asks whether it might be. */
+    /** Returns a request that only validates a downgrade. */
     private DowngradeRequest downgrade() {
         return DowngradeRequest.newBuilder()
                 .setAction(DowngradeRequest.DowngradeAction.VALIDATE)

@@ -22,11 +22,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** Random callers of few locks and elections: each has a lease, and loses it, gives up, or uses what is another's. */
+/** Random callers of a few locks and elections. Each has a lease, and may lose it, cancel or use another's key. */
 final class QueueGenerator {
     private static final int LEASES = 4;
     private static final long UNKNOWN_LEASE = 0xabcdef;
-    /** Nobody can have one with a negative id. */
+    /** A lease ID that no caller can hold, because it is negative. */
     private static final long IMPOSSIBLE_LEASE = -3;
 
     private static final long LONG_SECONDS = 100_000;
@@ -90,7 +90,7 @@ final class QueueGenerator {
         }
     }
 
-    /** A caller that does not keep its lease alive loses its place when the lease ends, and the next one is let in. */
+    /** When a caller's lease expires, it leaves the queue and the next waiter proceeds. */
     private void leaseRunsOut() {
         String name = name();
         long lease = anyLease();
@@ -107,7 +107,9 @@ final class QueueGenerator {
         grant(lease, LONG_SECONDS);
     }
 
-    /** The lease that a server grants to who has none differs, so this answer is looked at here: it names that lease. */
+    /**
+     * Each server grants a different lease to a caller without one, so check separately that each response names it.
+     */
     private void lockWithoutLease() {
         LockRequest request =
                 LockRequest.newBuilder().setName(Keys.utf8("nobody else's")).build();

@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Locks and elections on both sides: who waits, who is let in and in which order, what each is told, and what observers
- * see. Who must wait is read off the keys, which are compared too.
+ * Compares locks and elections on both sides: the waiters, the acquisition order, the responses and the observed
+ * leaders. The expected waiters are derived from the keys, which are also compared.
  */
 final class QueueRun {
     static final String[] NAMES = {"l", "", "e/f"};
@@ -33,7 +33,7 @@ final class QueueRun {
     private final List<Waiting> waiting = new ArrayList<>();
     private final List<LeaderWatch> observers = new ArrayList<>();
 
-    /** A call that both servers hold back, with the key that stands for it. */
+    /** A call that is blocked on both servers, and its queue key. */
     private record Waiting(
             Rpc rpc,
             String name,
@@ -53,7 +53,7 @@ final class QueueRun {
         return waiting.size();
     }
 
-    /** The queue of a name, compared. */
+    /** Reads and compares the queue keys of a lock or election. */
     List<KeyValue> keys(String name) {
         return run.call(Rpc.of(
                         KVGrpc.getRangeMethod(),
@@ -65,7 +65,7 @@ final class QueueRun {
                 .getKvsList();
     }
 
-    /** A lock or a candidacy, which may have to wait: both answer, or both hold it back while somebody is before it. */
+    /** Locks or campaigns. Both servers must respond, or both must block while the caller has a predecessor. */
     void enter(String name, long lease, boolean leaseExists, Rpc rpc) {
         ByteString key = Keys.utf8(name + "/" + Long.toString(lease, 16));
         List<KeyValue> queue = keys(name);
@@ -102,7 +102,7 @@ final class QueueRun {
         }
     }
 
-    /** One who waits goes away. His key goes with him, so he must have one of his own: else nothing would tell when. */
+    /** Cancels a waiter. It must have its own key, because only that key's deletion shows that the cancel completed. */
     void giveUp(int index) {
         Waiting one = waiting.get(index);
         boolean sharesItsKey =
@@ -119,11 +119,11 @@ final class QueueRun {
         }
     }
 
-    /** Whoever has nobody before him is answered by both; nobody else is; observers have seen who leads. */
+    /** Checks that exactly the waiters without a predecessor get responses, and that observers see the leader. */
     void settle() {
         for (Iterator<Waiting> each = waiting.iterator(); each.hasNext(); ) {
             Waiting one = each.next();
-            // His key may be gone, or be another's by now: then he waits for those that were there before him.
+            // If the waiter's key was deleted or reused, it still waits for its original predecessors.
             if (one.first().isDone() || one.second().isDone() || isNext(one)) {
                 run.compareAnswers(
                         one.rpc(),

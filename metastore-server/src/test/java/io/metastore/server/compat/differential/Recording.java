@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one watch was told on one side, from its creation to its end. How events are cut into responses is a matter of
- * timing while a watch catches up, so the events are kept flat; what must hold of the responses in any case is checked as
- * they arrive, and the first breach is remembered. Guarded by its {@link WatchTape}.
+ * Records one watch on one side. During catch-up, the batching of events depends on timing, so they are stored as a
+ * flat list. Invariants are checked as responses arrive, and the first violation is kept. Guarded by its {@link
+ * WatchTape}.
  */
 final class Recording {
 

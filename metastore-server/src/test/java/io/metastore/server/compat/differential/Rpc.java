@@ -70,7 +70,7 @@ record Rpc(MethodDescriptor<Message, Message> method, List<Message> requests, Ma
             requests.forEach(call::sendMessage);
             call.halfClose();
         } catch (IllegalStateException closedMeanwhile) {
-            // The server has answered before it had read everything; onClose tells.
+            // The server responded before reading all requests. onClose reports the result.
         }
         return answer;
     }

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** One of the two servers under comparison: a process, and the way calls take to it. */
+/** One of the two servers under comparison: its process and its channel. */
 final class Side implements AutoCloseable {
 
     private static final Duration HTTP_BOUND = Duration.ofSeconds(30);
@@ -29,7 +29,7 @@ final class Side implements AutoCloseable {
     private ManagedChannel channel;
     private Identity identity;
 
-    /** The dialer may put something between the calls and the process. */
+    /** The dialer may insert a proxy in front of the process. */
     Side(String name, ProcessMember member, Function<ProcessMember, ManagedChannel> dialer) {
         this.name = name;
         this.member = member;
@@ -50,7 +50,7 @@ final class Side implements AutoCloseable {
         return identity;
     }
 
-    /** Ends the process, by force or politely, and starts it again on its data. */
+    /** Kills or gracefully stops the process, and restarts it on the same data. */
     void restart(boolean byForce) {
         channel.shutdownNow();
         if (byForce) {

@@ -17,9 +17,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Brings the keys of a sorted answer into one order where the sort leaves it open: within a group of equal sort values,
- * by key. Of the last group, when the limit cut it, only how many keys came and with what sort value is kept. An answer that
- * is not sorted as asked is left as it is.
+ * Normalizes ties in a sorted response by ordering equal sort values by key. If the limit truncated the last group,
+ * only its size and sort value are kept. An incorrectly sorted response is left unchanged.
  */
 final class SortTies {
 

@@ -39,15 +39,15 @@ sealed interface Step {
     record Play(Episode episode) implements Step {}
 
     enum Episode {
-        /** A lease ends by time: its keys go in one revision, not early, on both sides. */
+        /** A lease expires. Both sides must delete its keys in one revision, and not early. */
         LEASE_EXPIRES,
-        /** Nothing happens for a while: watchers that asked for it are told how far they are. */
+        /** An idle period in which watchers that requested progress notifications receive them. */
         QUIET,
         /** A history too large for one response, watched with and without fragments. */
         FRAGMENTS,
         /** The server chooses the id of a lease. */
         SERVER_CHOSEN_LEASE,
-        /** All alarms are listed and put off. */
+        /** All alarms are listed and disarmed. */
         DISARM,
         /** Both servers are killed, or stopped, and started again. */
         RESTART,

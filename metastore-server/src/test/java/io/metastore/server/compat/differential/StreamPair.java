@@ -14,9 +14,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The same watch stream on both sides. Creates and cancels are answered on both before the run goes on; events arrive when
- * they do, and are compared at a {@link #barrier}: a progress response proves that a side has told everything up to its
- * revision, so that what is missing then is missing for good.
+ * The same watch stream on both sides. The run waits for both responses to each create and cancel. Events arrive
+ * asynchronously and are compared at a {@link #barrier}: a progress response proves that all events up to its revision
+ * were sent, so any event still missing is lost.
  */
 final class StreamPair {
 
@@ -31,7 +31,7 @@ final class StreamPair {
     private final Side secondSide;
     private final WatchTape first;
     private final WatchTape second;
-    /** Watch ids in use, in the server's eyes: until the client has cancelled them. */
+    /** The watch IDs that the server considers in use until the client cancels them. */
     private final Set<Long> ids = new TreeSet<>();
     /** Start revisions that may not be reached yet. */
     private final Map<Long, Long> starts = new TreeMap<>();
@@ -88,7 +88,7 @@ final class StreamPair {
             live--;
             starts.remove(a.getWatchId());
             compareCancels(newest);
-            // It stays in the server's table, and keeps the stream from progress, until the client lets go of it.
+            // The server keeps the watch, which blocks the stream's progress responses, until the client cancels it.
             cancel(a.getWatchId(), fence);
         }
     }
@@ -97,7 +97,7 @@ final class StreamPair {
         if (!ids.remove(watchId)) {
             first.cancel(watchId);
             second.cancel(watchId);
-            return; // ignored, so there is nothing to wait for; the next barrier finds an answer that should not be
+            return; // ignored, so no wait; the next barrier detects an unexpected response
         }
         boolean alive = starts.remove(watchId) != null;
         if (alive) {
@@ -129,15 +129,15 @@ final class StreamPair {
         second.close();
     }
 
-    /** Without a last comparison: the servers are gone, or a difference was found. */
+    /** Closes the streams without a final comparison, after the servers have exited or a difference was found. */
     void abandon() {
         first.close();
         second.close();
     }
 
     /**
-     * Waits until both sides have told all up to the revision, and compares it. The revision must be newer than any watch
-     * here: a progress response of an older one says nothing about a watch that was created since.
+     * Waits for all events up to the revision on both sides, and compares them. The revision must be newer than every
+     * watch, because an older progress response proves nothing about a watch created later.
      */
     void barrier(long revision) {
         boolean provable = live > 0 && !halfClosed && starts.values().stream().allMatch(start -> start <= revision);
@@ -154,7 +154,7 @@ final class StreamPair {
         }
     }
 
-    /** Fails if a side has broken a promise, or a stream has ended. Cheap: for every step. */
+    /** Fails if a side violated an invariant or a stream closed. Cheap enough for every step. */
     void check() {
         check(first, firstSide);
         check(second, secondSide);
@@ -211,7 +211,9 @@ final class StreamPair {
         }
     }
 
-    /** Without a proof: equal, and no more to come for longer than a server waits between two looks at its history. */
+    /**
+     * Without progress responses, waits until both sides are equal and idle for longer than the watch sync interval.
+     */
     private void awaitEqual() {
         long deadline = System.nanoTime() + EQUAL_BOUND.toNanos();
         List<Integer> before = null;

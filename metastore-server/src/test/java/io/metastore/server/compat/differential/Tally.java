@@ -3,7 +3,7 @@ package io.metastore.server.compat.differential;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** How many requests the runs of a build had answered alike, by service. */
+/** Counts a build's requests with matching responses, by service. */
 final class Tally {
     private final Map<String, Integer> byService = new ConcurrentSkipListMap<>();
 

@@ -51,7 +51,7 @@ final class TxnGenerator {
                 .anyMatch(op -> op.hasRequestDeleteRange() || (op.hasRequestTxn() && deletes(op.getRequestTxn())));
     }
 
-    /** The only delete that may meet a put of the same key. */
+    /** Whether the txn has an open-ended delete, the only kind that may overlap a put. */
     static boolean deletesToTheLastKey(TxnRequest txn) {
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
                 .anyMatch(op -> op.getRequestDeleteRange().getRangeEnd().equals(Keys.ZERO)
@@ -72,7 +72,7 @@ final class TxnGenerator {
         return changed.build();
     }
 
-    /** Fills the bulk keys, so that long ranges have something to be long over. */
+    /** Puts the bulk keys, so that large ranges return many keys. */
     TxnRequest bulk() {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         int from = random.nextInt(Keys.BULK_KEYS - 100);

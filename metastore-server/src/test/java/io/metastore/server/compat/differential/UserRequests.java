@@ -65,7 +65,7 @@ final class UserRequests {
         return random.nextInt(40) == 0 ? ByteString.EMPTY : Keys.utf8(String.valueOf((char) ('a' + random.nextInt(6))));
     }
 
-    /** One that is asked for: a range without keys is not, see {@link KnownDifference#PERMISSION_FOR_NO_KEYS}. */
+    /** Returns a non-empty range for a request; see {@link KnownDifference#PERMISSION_FOR_NO_KEYS}. */
     private Keys.Range askedRange() {
         Keys.Range range = range();
         boolean isEmpty = !range.end().isEmpty()

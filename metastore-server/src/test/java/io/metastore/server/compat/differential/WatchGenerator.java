@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps about twenty watches of random shape going, on a few streams, with coming and going. */
+/** Creates and cancels random watches, keeping about twenty open on a few streams. */
 final class WatchGenerator {
 
     private static final int LIVE_WATCHES = 20;
@@ -68,7 +68,7 @@ final class WatchGenerator {
             }
         }
         if (random.nextInt(4) == 0) {
-            // Ids of the client's choice, which may be in use, or meet those that the server counts.
+            // Client-chosen IDs may be in use or collide with server-assigned ones.
             request.setWatchId(random.nextInt(5) == 0 ? watchId(pair) : random.nextInt(12) - 2);
             if (request.getWatchId() == -1) {
                 request.setWatchId(-7);

@@ -19,10 +19,7 @@ import java.util.Queue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One watch stream on one side, and all that it said. Written by gRPC's thread, read by the run; everything is guarded by
- * this object's monitor.
- */
+/** Records one watch stream on one side. Written by gRPC's thread and read by the run, under this object's monitor. */
 final class WatchTape implements ClientResponseObserver<WatchRequest, WatchResponse> {
 
     private static final long EVERY_WATCHER = -1;
@@ -104,7 +101,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
         notifyAll();
     }
 
-    /** Answers to create requests, refusals included, in the order of the requests. */
+    /** Returns the create responses, including rejections, in request order. */
     synchronized List<WatchResponse> createAnswers() {
         return List.copyOf(createAnswers);
     }
@@ -123,7 +120,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
         return end;
     }
 
-    /** The first promise that this side broke by itself. */
+    /** Returns this side's first invariant violation, if any. */
     synchronized @Nullable String breach() {
         return recordings.stream()
                 .map(Recording::breach)
@@ -132,7 +129,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
                 .orElse(breach);
     }
 
-    /** Waits for the condition, which is looked at again after each response, for at most the bound. */
+    /** Waits up to the timeout for the condition, rechecking it after each response. */
     synchronized boolean await(Duration bound, Supplier<Boolean> condition) {
         long deadline = System.nanoTime() + bound.toNanos();
         while (!condition.get()) {

@@ -22,7 +22,7 @@ final class Etcdctl {
     private final Path directory;
     private int runs;
 
-    /** What one run printed. */
+    /** The exit code and output of one run. */
     record Result(int exitCode, String out, String err) {}
 
     Etcdctl(Path binary, String endpoint, Path directory) {
@@ -42,7 +42,7 @@ final class Etcdctl {
         return start(arguments, List.of("--command-timeout=30s"));
     }
 
-    /** With flags that only calls which end by themselves may have. */
+    /** Starts etcdctl with extra flags that suit only commands that exit by themselves. */
     private Running start(List<String> arguments, List<String> flags) {
         List<String> command = new ArrayList<>(List.of(binary.toString(), "--endpoints=" + endpoint));
         command.addAll(flags);
@@ -77,7 +77,7 @@ final class Etcdctl {
                 process.getOutputStream().write(input.getBytes(StandardCharsets.UTF_8));
                 process.getOutputStream().flush();
             } catch (IOException closedMeanwhile) {
-                // It has said all it had to say; the exit code tells.
+                // The process no longer reads its input. Its exit code reports any failure.
             }
         }
 
@@ -98,7 +98,7 @@ final class Etcdctl {
             return new Result(process.exitValue(), out(), err());
         }
 
-        /** Ends it as Ctrl-C does, and answers what it printed until then. */
+        /** Stops the process with a signal, as Ctrl-C would, and returns its output so far. */
         Result stop() {
             process.destroy();
             return await();

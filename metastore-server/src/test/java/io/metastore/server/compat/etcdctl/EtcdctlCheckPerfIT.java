@@ -18,9 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class EtcdctlCheckPerfIT {
 
-    /** It asks {@code /metrics} for the memory of the process. */
+    /** etcdctl reads the process's memory use from {@code /metrics}. */
     @Test
-    void tellsHowMuchMemoryKeysTake(@TempDir Path directory) {
+    void checkDatascaleReportsMemoryUse(@TempDir Path directory) {
         Path etcdctl = Binaries.etcdctl();
         try (ProcessMember member = new ProcessMember(Binaries.metastore(), directory.resolve("data")).start()) {
             Etcdctl.Running check =

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What etcdctl prints at a real etcd and at another server, command by command. A test lists all that differs. */
+/**
+ * Compares etcdctl's output for a real etcd and another server, command by command. Each test lists all differences.
+ */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 abstract class EtcdctlContract {
@@ -159,10 +161,10 @@ abstract class EtcdctlContract {
     }
 
     @Test
-    void watchFollowsAndTellsProgress() {
+    void watchPrintsLiveEventsAndProgress() {
         Etcdctl.Result first = interactiveWatch(atEtcd);
         Etcdctl.Result second = interactiveWatch(atOther);
-        // What etcdctl says of its own end on stderr depends on when the signal meets it.
+        // etcdctl's exit message on stderr depends on when the signal arrives.
         assertThat(second.out()).isEqualTo(first.out());
         assertThat(first.out()).contains("progress notify: ");
     }
@@ -173,7 +175,7 @@ abstract class EtcdctlContract {
         same("put", "c", "2");
         same("put", "c", "3");
         same("compaction", "4");
-        // It ends by itself, with an error.
+        // etcdctl exits by itself with an error.
         same("watch", "c", "--rev=1");
     }
 
@@ -259,7 +261,7 @@ abstract class EtcdctlContract {
         same("defrag", "--cluster");
     }
 
-    /** Of each server at the other. */
+    /** Mirrors each server to the other. */
     @Test
     void makeMirror() {
         mirrored(atEtcd, other, atOther);
@@ -305,7 +307,7 @@ abstract class EtcdctlContract {
         same("endpoint", "status", "-w", "json");
     }
 
-    /** Both say by themselves, after a while, that they are of this version of storage. */
+    /** Waits until both servers report this storage version. */
     private void sameFollowsTo(String storageVersion) {
         for (ProcessMember member : List.of(etcd, other)) {
             var channel = member.channel();
@@ -339,7 +341,7 @@ abstract class EtcdctlContract {
     @Test
     void lock() {
         same("lock", "l", "--ttl=30", "echo", "held");
-        // Behind two dashes: else etcdctl takes -c for an option of its own, and asks nobody.
+        // Without "--", etcdctl parses -c as its own option and sends no request.
         same("lock", "l", "--", "sh", "-c", "echo revision $ETCD_LOCK_REV; exit 3");
         same("get", "l", "--prefix");
         sameQueue(List.of("lock", "l"), "l/");
@@ -449,7 +451,7 @@ abstract class EtcdctlContract {
         same("--user=root:root-pw", "get", "a");
     }
 
-    /** Two of them: the second prints its key when the first has been stopped, and not before. */
+    /** Runs the command twice. The second run must print its key only after the first is stopped. */
     private void sameQueue(List<String> command, String prefix) {
         Function<Shell, List<Etcdctl.Result>> queue = shell -> {
             Etcdctl.Running first = shell.start(command);
@@ -479,7 +481,7 @@ abstract class EtcdctlContract {
             Etcdctl.Running next = shell.start(List.of("elect", "o", "you"));
             assertThat(observer.prints(BOUND, out -> out.endsWith("you\n"))).isTrue();
             next.stop();
-            // What etcdctl says of its own end on stderr depends on when the signal meets it.
+            // etcdctl's exit message on stderr depends on when the signal arrives.
             Etcdctl.Result seen = withoutKeys(shell, observer.stop(), "o/");
             return new Etcdctl.Result(seen.exitCode(), seen.out(), "");
         };
@@ -511,7 +513,7 @@ abstract class EtcdctlContract {
         found.assertThat(second).as("etcdctl %s", String.join(" ", arguments)).isEqualTo(first);
     }
 
-    /** A watch that has told so many lines at the real etcd has told the same at the other. */
+    /** Waits for the watch to print this many lines, and compares the output for both servers. */
     private void sameWatch(int lines, String... arguments) {
         Function<Shell, Etcdctl.Result> watch = shell -> {
             Etcdctl.Running running = shell.start(List.of(arguments));
@@ -530,13 +532,13 @@ abstract class EtcdctlContract {
     private static Etcdctl.Result interactiveWatch(Shell shell) {
         Etcdctl.Running running = shell.start(List.of("watch", "-i"));
         running.type("watch live --rev=2\n");
-        // A watch that waits for the future is told of a put that comes after it, whenever that is.
+        // A watch on a future revision receives these puts regardless of timing.
         shell.run("", List.of("put", "live", "1"));
         shell.run("", List.of("put", "live", "2"));
         assertThat(running.prints(BOUND, out -> out.contains("\n2\n"))).isTrue();
         assertThat(getsProgress(running)).isTrue();
         Etcdctl.Result result = shell.masked(running.stop());
-        // How often progress had to be asked for until the watch had caught up is a matter of time.
+        // The number of progress requests before the watch catches up depends on timing.
         return new Etcdctl.Result(
                 result.exitCode(),
                 String.join("\n", result.out().lines().distinct().toList()),

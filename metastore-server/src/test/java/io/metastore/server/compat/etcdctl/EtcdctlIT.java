@@ -3,7 +3,7 @@ package io.metastore.server.compat.etcdctl;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 
-/** etcdctl cannot tell us from etcd. */
+/** etcdctl prints the same output for MetaStore and etcd. */
 class EtcdctlIT extends EtcdctlContract {
 
     @Override

@@ -14,9 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * etcdctl at one server, with what is the server's own taken out of all that is printed: ids, addresses, terms, sizes,
- * times, the patch number of its version. A word in braces among the arguments, such as {@code {lease}}, stands for what a
- * former command printed.
+ * Runs etcdctl against one server and masks server-specific output: IDs, addresses, terms, sizes, times and the patch
+ * version. An argument in braces, such as {@code {lease}}, stands for a value that an earlier command printed.
  */
 final class Shell {
 
@@ -73,7 +72,7 @@ final class Shell {
 
     private void id(String name, long id) {
         own.put(Long.toUnsignedString(id), "<" + name + ">");
-        // With its zeros first: without them it is a part of that.
+        // Replace the zero-padded form first, because it contains the unpadded one.
         own.put("%016x".formatted(id), "<" + name + "-hex>");
         own.put(Long.toHexString(id), "<" + name + "-hex>");
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The packaged server with certificates and the real etcdctl; its HTTP answers beside those of a real etcd. */
+/** Tests the packaged server over TLS with the real etcdctl, and compares its HTTP responses with etcd's. */
 @Tag("compat")
 @Timeout(120)
 class TlsIT {
@@ -37,7 +37,7 @@ class TlsIT {
     Path directory;
 
     @Test
-    void etcdctlIsKnownByItsCertificate() throws Exception {
+    void etcdctlAuthenticatesWithClientCertificate() throws Exception {
         TestCa ca = new TestCa(directory, "ca");
         Issued server = ca.issue("server");
         var program = Binaries.metastore()
@@ -77,9 +77,9 @@ class TlsIT {
         return all;
     }
 
-    /** One start of both for all requests. */
+    /** All requests share one test so that the servers start only once. */
     @Test
-    void httpAnswersAreEtcds() throws Exception {
+    void httpResponsesMatchEtcd() throws Exception {
         try (ProcessMember etcd = new ProcessMember(Binaries.etcd(), directory.resolve("etcd")).start();
                 ProcessMember metastore =
                         new ProcessMember(Binaries.metastore(), directory.resolve("metastore")).start()) {
@@ -159,7 +159,7 @@ class TlsIT {
         Map<String, List<String>> all = new TreeMap<>(response.headers().map());
         all.remove("date");
         all.put("status", List.of(Integer.toString(response.statusCode())));
-        // etcd tells the checks of one answer in any order.
+        // etcd lists the checks of a response in arbitrary order.
         all.put("body", Stream.of(response.body().split("(?<=\n)")).sorted().toList());
         return all;
     }

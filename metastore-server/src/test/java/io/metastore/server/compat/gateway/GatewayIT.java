@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Streams, origins and tokens over HTTP, at a real etcd and at us. {@code DifferentialIT} asks all else, at random. */
+/** Compares HTTP streams, origins and tokens with etcd. {@code DifferentialIT} covers the rest with random requests. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class GatewayIT {
@@ -56,7 +56,7 @@ class GatewayIT {
     }
 
     @Test
-    void watchesTellTheSameChanges() throws Exception {
+    void watchesDeliverSameEvents() throws Exception {
         for (int round = 0; round < ROUNDS; round++) {
             long start = random.nextInt(3) == 0 ? 1 + random.nextInt(2) : 0;
             String create =
@@ -69,7 +69,7 @@ class GatewayIT {
                 }
                 assertThat(JsonAnswers.comparable(watchSecond.readHead("POST")))
                         .isEqualTo(JsonAnswers.comparable(watchFirst.readHead("POST")));
-                // The revision of the first answer is that of the moment when the watch was created.
+                // The first response carries the revision at which the watch was created.
                 assertThat(JsonAnswers.comparable(watchSecond.readLine()))
                         .isEqualTo(JsonAnswers.comparable(watchFirst.readLine()));
                 for (int i = random.nextInt(6); i > 0; i--) {
@@ -96,7 +96,7 @@ class GatewayIT {
                         "/v3/kv/put", "{\"key\":\"%s\",\"value\":\"%04d\"}".formatted(key, random.nextInt(10_000)));
     }
 
-    /** How many changes share an answer is the server's affair. */
+    /** Flattens the events, because each server may batch them differently. */
     private static List<String> eventsTo(RawHttp watch, String value) throws IOException {
         List<String> events = new ArrayList<>();
         while (true) {
@@ -134,7 +134,7 @@ class GatewayIT {
     }
 
     @Test
-    void observersAreToldTheSameOfALeader() throws Exception {
+    void electionObserversReceiveSameLeader() throws Exception {
         assertThat(observe(ours)).isEqualTo(observe(etcd));
     }
 
@@ -162,7 +162,7 @@ class GatewayIT {
     }
 
     @Test
-    void usersAreKnownByTheTokenInTheHeader() throws Exception {
+    void tokenInHeaderAuthenticatesUser() throws Exception {
         for (String setUp : List.of(
                 "user/add {\"name\":\"root\",\"password\":\"r\"}",
                 "role/add {\"name\":\"root\"}",

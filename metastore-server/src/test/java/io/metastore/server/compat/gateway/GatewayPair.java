@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** The gateways of two servers that are asked the same; each has its own tokens for the same users. */
+/** Sends the same requests to two servers' gateways. Each server has its own tokens for the same users. */
 final class GatewayPair implements AutoCloseable {
     private final String etcd;
     private final RawHttp ours;
@@ -17,13 +17,13 @@ final class GatewayPair implements AutoCloseable {
 
     private record Both(RawHttp.Answer etcds, RawHttp.Answer ours) {}
 
-    /** Takes their endpoints. */
+    /** Creates a pair from the two client endpoints. */
     GatewayPair(String etcd, String ours) throws IOException {
         this.etcd = etcd;
         this.ours = new RawHttp(ours);
     }
 
-    /** Fails unless both answer the same; answers what etcd said. In a header, {@code <u>} stands for the token of u. */
+    /** Fails unless the responses match, and returns etcd's. In a header, {@code <u>} stands for user u's token. */
     RawHttp.Answer compare(Request request) throws IOException {
         return ask(request).etcds();
     }
@@ -38,7 +38,7 @@ final class GatewayPair implements AutoCloseable {
 
     private Both ask(Request request) throws IOException {
         Both answers;
-        // On a connection of its own: etcd ends some of them, and some bodies twice, without a word.
+        // Use a new connection: etcd silently closes some connections and terminates some bodies twice.
         try (RawHttp http = new RawHttp(etcd)) {
             answers = new Both(exchange(http, request, Both::etcds), exchange(ours, request, Both::ours));
         } catch (IOException failure) {

@@ -63,7 +63,7 @@ public final class GatewayRun {
         }
     }
 
-    /** How many requests both sides answered alike, by service and method. */
+    /** Returns the number of requests with matching responses, by service and method. */
     public Map<String, Integer> calls() {
         return calls;
     }

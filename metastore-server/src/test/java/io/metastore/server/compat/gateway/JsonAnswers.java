@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What must be equal of two answers of a gateway: all but ids, terms and what is the server's own. */
+/** Normalizes gateway responses for comparison by masking IDs, terms and other server-specific values. */
 final class JsonAnswers {
     private static final List<String> HEADERS = List.of(
             "content-type",
@@ -19,7 +19,7 @@ final class JsonAnswers {
             "access-control-allow-headers",
             "x-content-type-options");
 
-    /** etcd's library puts a space behind commas, and a hard one into some messages, by the whim of each build. */
+    /** Depending on the build, etcd's library adds spaces after commas and non-breaking spaces in some messages. */
     private static final Pattern OUTSIDE_TEXT = Pattern.compile("(\"(?:[^\"\\\\]|\\\\.)*\")|\\s+");
 
     private static final Pattern OWN = Pattern.compile(
@@ -27,11 +27,11 @@ final class JsonAnswers {
     private static final Pattern VERSION = Pattern.compile("\"version\":\"3\\.7\\.\\d\"");
     private static final Pattern ID = Pattern.compile("\"(ID|lease)\":\"\\d{10,}\"");
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
-    /** What is left of a lease depends on when each was asked. What was granted is compared. */
+    /** The remaining TTL depends on timing, so only the granted TTL is compared. */
     private static final Pattern TTL = Pattern.compile("\"TTL\":\"\\d{4,}\"(?=,\"grantedTTL\")");
-    /** Of the whole store, which Hash ends with; the hash of the keys has more behind it, and is compared. */
+    /** Matches the last field of a Hash response. The hash in HashKV is followed by other fields, and is compared. */
     private static final Pattern HASH = Pattern.compile("\"hash\":\\d+}$");
-    /** Of a lease: etcd lists them as its hash map has them, in another order each time. */
+    /** Matches a lease's keys, which etcd lists in random map order. */
     private static final Pattern KEYS = Pattern.compile("\"keys\":\\[([^\\]]*)\\]");
 
     private JsonAnswers() {}
@@ -61,7 +61,7 @@ final class JsonAnswers {
         return text.replaceAll("127\\.0\\.0\\.1:\\d+", "_");
     }
 
-    /** The token in the answer to a login. */
+    /** Returns the token in an Authenticate response. */
     static String token(RawHttp.Answer login) {
         Matcher token = TOKEN.matcher(withoutSpace(login.body()));
         return token.find() ? token.group(1) : "";

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Random requests to the gateway: every service, in the many ways in which JSON lets one write the same, and broken ones. */
+/** Generates random gateway requests for every service, in many equivalent JSON forms, and also malformed ones. */
 final class JsonRequests {
-    /** Who can log in, at first. */
+    /** The users that can log in initially. */
     static final List<String> CALLERS = List.of("root", "u1", "u2");
 
     static final String PASSWORD = "p";
@@ -33,9 +33,9 @@ final class JsonRequests {
     };
 
     /**
-     * A request.
+     * A gateway request.
      *
-     * @param method of HTTP
+     * @param method the HTTP method
      */
     record Request(String method, String path, Map<String, String> headers, byte[] body) {
 
@@ -43,7 +43,7 @@ final class JsonRequests {
             return new Request("POST", path, Map.of(), bytes(body));
         }
 
-        /** With the token of this user, which each server has its own of, unless it has such a header already. */
+        /** Adds a placeholder for the user's per-server token, unless the request has an Authorization header. */
         Request by(String user) {
             Map<String, String> all = new TreeMap<>(headers);
             all.putIfAbsent("Authorization", "<" + user + ">");
@@ -64,12 +64,12 @@ final class JsonRequests {
         this.random = random;
     }
 
-    /** What the servers said their revision is: what is asked for is near it. */
+    /** Sets the servers' current revision. Requests use revisions near it. */
     void revision(long now) {
         revision = now;
     }
 
-    /** What must be there before auth can be turned on. */
+    /** Returns the setup requests that must precede enabling auth. */
     static List<Request> administrator() {
         List<Request> all = new ArrayList<>();
         for (String user : CALLERS) {
@@ -87,8 +87,7 @@ final class JsonRequests {
         if (choice == 0) {
             return request;
         }
-        // Whether a user may ask for a range without keys depends in etcd on the shape that its tree of permissions
-        // has.
+        // In etcd, authorization of an empty range depends on the shape of the permission tree.
         boolean isAboutRanges = request.path().matches("/v3/kv/(range|deleterange|txn).*");
         return request.by(choice < 7 || isAboutRanges ? "root" : pick("u1", "u2"));
     }
@@ -164,7 +163,7 @@ final class JsonRequests {
         };
     }
 
-    /** Leases that do not end during the run. */
+    /** Returns a TTL too long to expire during the run. */
     private long ttl() {
         return random.nextInt(10) == 0 ? 9_000_000_001L : 100_000 + random.nextInt(1_000);
     }
@@ -172,7 +171,7 @@ final class JsonRequests {
     private String keepAlives() {
         StringBuilder all = new StringBuilder();
         for (int i = random.nextInt(4); i > 0; i--) {
-            // Of leases that are not there: what is left to live of the others is a matter of the moment.
+            // Use nonexistent leases, because the remaining TTL of real ones depends on timing.
             all.append(object(field("ID", number(1_000L + random.nextInt(5))))).append(pick("", " ", "\n"));
         }
         return all.toString();
@@ -247,12 +246,14 @@ final class JsonRequests {
                 });
     }
 
-    /** The id of no member. */
+    /** Returns an ID that belongs to no member. */
     private long nobody() {
         return 1 + random.nextInt(9);
     }
 
-    /** Locks and elections that do not wait; with a lease, or the server would grant one, which ends by time. */
+    /**
+     * Returns a non-blocking lock or election request. It names a lease, or the server would grant one that expires.
+     */
     private Request queue() {
         return switch (random.nextInt(6)) {
             case 0 -> Request.post("/v3/lock/unlock", object(field("key", key())));
@@ -299,7 +300,7 @@ final class JsonRequests {
                 maybe("range_end", random.nextInt(3) == 0 ? "\"AA==\"" : key()),
                 maybe("limit", number(random.nextInt(4))),
                 random.nextInt(3) == 0 ? field("revision", number(nearRevision())) : "",
-                // By keys alone: etcd's order of others that are equal is a matter of chance.
+                // Sort only by key, because etcd orders ties arbitrarily.
                 maybe("sort_order", pick("\"ASCEND\"", "\"DESCEND\"", "\"NONE\"", "1", "2", "\"what\"", "9")),
                 maybe("sort_target", pick("\"KEY\"", "0", "\"what\"", "17")),
                 maybe("serializable", bool()),
@@ -347,7 +348,7 @@ final class JsonRequests {
         };
     }
 
-    /** A request that is none any more, or another one; only where that changes nothing that time or chance decides. */
+    /** Mutates a request into an invalid or different one, but only where the outcome stays deterministic. */
     private Request broken(Request valid) {
         byte[] body = valid.body().clone();
         if (body.length == 0) {

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a program that uses jetcd may count on. */
+/** The behavior that jetcd applications can rely on. */
 @Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 abstract class JetcdContract {
@@ -127,7 +127,7 @@ abstract class JetcdContract {
     }
 
     @Test
-    void swapsOnlyWhatItCompared() throws Exception {
+    void txnSwapsOnlyIfCompareSucceeds() throws Exception {
         answer(kv.put(bytes("account"), bytes("100")));
         Cmp unchanged = new Cmp(bytes("account"), Cmp.Op.EQUAL, CmpTarget.value(bytes("100")));
 
@@ -198,7 +198,7 @@ abstract class JetcdContract {
     }
 
     @Test
-    void watchGoesOnAcrossACrashOfTheServer() throws Exception {
+    void watchResumesAfterServerCrash() throws Exception {
         Events events = new Events();
         try (Watch.Watcher watcher = client.getWatchClient()
                 .watch(
@@ -215,13 +215,13 @@ abstract class JetcdContract {
             events.await(2);
             assertThat(watcher.isClosed()).isFalse();
         }
-        // jetcd may repeat a put whose answer it did not get; never may an event be missing or come twice.
+        // jetcd may retry a put whose response was lost, but no event may be missing or duplicated.
         assertThat(events.described()).startsWith("PUT w/1=before", "PUT w/2=after");
         assertThat(events.revisions()).isSorted().doesNotHaveDuplicates();
     }
 
     @Test
-    void leaseLivesWhileItIsKeptAliveAndTakesItsKeysAlong() throws Exception {
+    void leaseSurvivesWhileKeptAliveAndExpiryDeletesItsKeys() throws Exception {
         long lease = answer(client.getLeaseClient().grant(4)).getID();
         answer(kv.put(
                 bytes("mortal"),
@@ -252,7 +252,7 @@ abstract class JetcdContract {
     }
 
     @Test
-    void revokedLeaseTakesItsKeysAlongAtOnce() throws Exception {
+    void revokingLeaseDeletesItsKeysImmediately() throws Exception {
         long lease = answer(client.getLeaseClient().grant(600)).getID();
         answer(kv.put(
                 bytes("l"), bytes("v"), PutOption.builder().withLeaseId(lease).build()));
@@ -266,7 +266,7 @@ abstract class JetcdContract {
     }
 
     @Test
-    void asksTheServerAboutItself() throws Exception {
+    void supportsClusterAndMaintenanceCalls() throws Exception {
         answer(kv.put(bytes("k"), bytes("v")));
 
         assertThat(answer(client.getClusterClient().listMember()).getMembers())
@@ -299,7 +299,7 @@ abstract class JetcdContract {
         return ByteSequence.from(text, UTF_8);
     }
 
-    /** What a watch told its listener. */
+    /** Records what a watch delivers to its listener. */
     private static final class Events implements Watch.Listener {
 
         private final List<WatchEvent> events = new CopyOnWriteArrayList<>();

@@ -3,7 +3,7 @@ package io.metastore.server.compat.jetcd;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 
-/** The contract with jetcd's users, kept by us. */
+/** Runs the jetcd contract against MetaStore. */
 class JetcdContractIT extends JetcdContract {
 
     @Override

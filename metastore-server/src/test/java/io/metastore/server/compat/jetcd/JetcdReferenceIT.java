@@ -4,7 +4,7 @@ import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 import org.junit.jupiter.api.Tag;
 
-/** etcd itself keeps the contract: otherwise it asks for too much. */
+/** Runs the jetcd contract against etcd, to verify that it demands no more than etcd provides. */
 @Tag("slow")
 class JetcdReferenceIT extends JetcdContract {
 

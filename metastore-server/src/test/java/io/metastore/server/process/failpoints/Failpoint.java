@@ -124,26 +124,26 @@ public enum Failpoint {
         this.place = place;
     }
 
-    /** What has a member come by. */
+    /** Returns the situation in which a member reaches this failpoint. */
     public Occasion occasion() {
         return occasion;
     }
 
-    /** By which a {@link Trap} knows it; from 1. */
+    /** Returns the number, starting at 1, that identifies this failpoint to a {@link Trap}. */
     @SuppressWarnings("EnumOrdinal") // test and member have the same class
     int number() {
         return ordinal() + 1;
     }
 
-    /** Whether a member comes by that has no others. */
+    /** Whether a single-member cluster reaches this failpoint. */
     public boolean isReachedAlone() {
         return switch (this) {
-            case FORWARDED_ENTRY_PROPOSED, READ_INDEX_FOUND, READ_TO_BE_DONE -> false; // it asks nobody
+            case FORWARDED_ENTRY_PROPOSED, READ_INDEX_FOUND, READ_TO_BE_DONE -> false; // needs a peer
             default -> occasion.comesAlone();
         };
     }
 
-    /** The option that weaves all into a member's JVM; its jar goes into the directory. */
+    /** Writes the agent jar to the directory and returns the JVM option that weaves in all failpoints. */
     public static String javaOption(Path directory) {
         Map<String, byte[]> changed = new TreeMap<>();
         for (Failpoint failpoint : values()) {
@@ -154,7 +154,7 @@ public enum Failpoint {
         return WovenJar.write(directory.resolve("failpoints.jar"), changed, Trap.class);
     }
 
-    /** The file of the class that it is in. */
+    /** Returns the unmodified class file that contains this failpoint's location. */
     byte[] plainClass() {
         try (InputStream in =
                 Failpoint.class.getResourceAsStream("/" + place.type().replace('.', '/') + ".class")) {

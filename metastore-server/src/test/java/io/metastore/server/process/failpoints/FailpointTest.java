@@ -13,27 +13,29 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** That a failpoint still has its place, and that a trap holds whom it should. That members come by, they show themselves. */
+/**
+ * Checks that each failpoint's location exists and that traps block the right threads, but not that members reach them.
+ */
 @Timeout(60)
 class FailpointTest {
 
     @ParameterizedTest
     @EnumSource
-    void aFailpointFindsItsPlace(Failpoint failpoint) {
+    void failpointLocationExists(Failpoint failpoint) {
         byte[] plain = failpoint.plainClass();
 
         assertThat(failpoint.weave(plain)).hasSizeGreaterThan(plain.length);
     }
 
     @Test
-    void aPlaceThatIsNotThereIsRefused() {
+    void missingLocationIsRejected() {
         byte[] another = Failpoint.VOTE_WRITTEN.plainClass();
 
         assertThatThrownBy(() -> Failpoint.APPLY_BEGINS.weave(another)).hasMessageContaining("there is no");
     }
 
     @Test
-    void aTrapHoldsAtWhatIsArmedAndNotTheNextProcess(@TempDir Path directory) throws Exception {
+    void trapBlocksAtArmedFailpointButNotInNextProcess(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("trap");
         Trap test = new Trap(file);
         Trap member = new Trap(file);

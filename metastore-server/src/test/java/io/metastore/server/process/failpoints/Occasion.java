@@ -1,28 +1,28 @@
 package io.metastore.server.process.failpoints;
 
-/** What has a member come by a failpoint. */
+/** A situation in which a member reaches a failpoint. */
 public enum Occasion {
     /** The clients' load, at any member. */
     SERVES,
     LEADS,
-    /** It was killed, and is started. */
+    /** The member restarts after a kill. */
     RESTARTS,
-    /** It is started with an empty directory, in the place of one that was removed. */
+    /** The member starts with an empty directory to replace a removed member. */
     JOINS,
-    /** It was away for longer than the others' logs reach back. */
+    /** The member needs entries that its peers have truncated from their logs. */
     GETS_SNAPSHOT,
-    /** It leads when such a member comes back. */
+    /** The member is leader when a follower needs a snapshot. */
     SENDS_SNAPSHOT,
     TAKES_THE_LEAD,
     HANDS_OVER,
-    /** It led, was cut off with entries that nobody else has, and is reached again. */
+    /** The member was a partitioned leader with unreplicated entries, and reconnects. */
     WAS_DEPOSED,
-    /** It leads when a learner is added. */
+    /** The member is leader when a learner is added. */
     ADDS_MEMBER,
     SENDS_BACKUP,
     DEFRAGMENTS;
 
-    /** Whether it comes to a member that has no others. */
+    /** Whether this situation occurs in a single-member cluster. */
     boolean comesAlone() {
         return switch (this) {
             case SERVES, LEADS, RESTARTS, SENDS_BACKUP, DEFRAGMENTS -> true;

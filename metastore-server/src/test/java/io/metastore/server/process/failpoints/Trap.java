@@ -15,16 +15,17 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that a test and one member have mapped. The test arms a failpoint in it; the member's threads that come by there say so,
- * and stand until something else is armed. What one process has reached does not hold the next.
+ * A memory-mapped file shared by a test and one member. The test arms a failpoint in it. Member threads that reach the
+ * failpoint record this and block until the arming changes. An arming that one process reached does not block the next
+ * process.
  */
 public final class Trap {
 
     private static final VarHandle WORD = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
-    /** The test's word. Its upper half counts the armings, so that no two are the same; the lower is the failpoint. */
+    /** Written by the test. The upper half is a counter that makes each arming unique; the lower is the failpoint. */
     private static final int ARMED = 0;
-    /** The member's word: the last arming at which it stood. */
+    /** Written by the member: the last arming at which a thread blocked. */
     private static final int REACHED = Long.BYTES;
 
     private static final int NONE = 0;
@@ -32,7 +33,7 @@ public final class Trap {
 
     private static final String PROPERTY = "failpoints.trap";
 
-    /** In a member's process. */
+    /** The member's trap; null outside a member's process. */
     private static final @Nullable Trap OWN =
             System.getProperty(PROPERTY) == null ? null : new Trap(Path.of(System.getProperty(PROPERTY)));
 
@@ -57,7 +58,7 @@ public final class Trap {
         return "-D%s=%s".formatted(PROPERTY, file);
     }
 
-    /** What is woven in; public for that. */
+    /** Called by the woven code, and therefore public. */
     public static void pass(int failpoint) {
         if (OWN != null) {
             OWN.standIfArmed(failpoint);
@@ -74,17 +75,17 @@ public final class Trap {
         }
     }
 
-    /** Also for a process that is yet to be started. Whoever stands goes on. */
+    /** Arms the failpoint, even if the process has not started yet, and releases blocked threads. */
     public void arm(Failpoint failpoint) {
         write(failpoint.number());
     }
 
-    /** Whoever stands goes on. */
+    /** Releases blocked threads. */
     public void disarm() {
         write(NONE);
     }
 
-    /** Whether a thread has come by what was armed last. */
+    /** Whether a thread has reached the most recently armed failpoint. */
     public boolean isReached() {
         long armed = read(ARMED);
         return (int) armed != NONE && read(REACHED) == armed;

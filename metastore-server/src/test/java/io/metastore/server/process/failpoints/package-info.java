@@ -1,6 +1,6 @@
 /**
- * Named places in the server at which a test can have a thread stand still, to end the process just there. They are woven into
- * the packaged server as it starts, which itself has nothing of them.
+ * Named locations at which a test can block a server thread and kill the process exactly there. They are woven in at
+ * startup; the packaged server contains no failpoint code.
  */
 @NullMarked
 package io.metastore.server.process.failpoints;

@@ -5,7 +5,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchCreateRequest.FilterType;
 import java.util.Random;
 
-/** A request to watch a bit of the key space, from a revision or from a bit before or after it. */
+/** Generates a watch request for a small part of the key space, starting at or near a revision. */
 final class AnyWatch {
 
     private AnyWatch() {}

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Single bits of files, chosen once and turned over once. */
+/** A fixed set of bits to flip once in files. */
 final class BitFlips {
 
-    /** Bytes of a file that count. */
+    /** A byte range in which corruption matters. */
     record Range(Path file, long offset, long length) {
         static Range of(Path file) {
             return new Range(file, 0, file.toFile().length());
@@ -25,7 +25,7 @@ final class BitFlips {
 
     private BitFlips() {}
 
-    /** So many bits, no byte twice; each range is as likely as the others. */
+    /** Chooses bits in distinct bytes. All ranges are equally likely. */
     static BitFlips among(List<Range> ranges, int bits, Random random) {
         BitFlips flips = new BitFlips();
         for (int i = 0; i < bits; i++) {
@@ -36,7 +36,7 @@ final class BitFlips {
         return flips;
     }
 
-    /** Fails if not exactly these bits read otherwise than before. */
+    /** Flips the bits and verifies that exactly those changed. */
     void inflict() {
         masks.forEach((path, bytes) -> bytes.forEach((offset, mask) -> {
             try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {

@@ -14,14 +14,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The way between clients and one member, which can be cut. Not a proxy: behind one, a client could not tell a member that is down,
- * and has surely done nothing, from one that went down with its call.
+ * A breakable link between clients and one member. It is not a proxy, because a proxy would hide the difference between
+ * a member that was already down (the call had no effect) and one that crashed during the call.
  */
 final class ClientLink {
 
     private final ProcessMember member;
     private final EventLoopGroup loops;
-    /** Closed from here, not as channels: gRPC would say goodbye and let its calls go on. */
+    /** Closed directly, because closing the channel makes gRPC shut down gracefully and finish its calls. */
     private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong lostBytes = new AtomicLong();
@@ -33,7 +33,7 @@ final class ClientLink {
         this.loops = loops;
     }
 
-    /** A new channel that goes this way; the caller closes it. */
+    /** Returns a new channel over this link. The caller closes it. */
     ManagedChannel channel() {
         return member.channelBuilder()
                 .eventLoopGroup(loops)
@@ -41,7 +41,7 @@ final class ClientLink {
                 .build();
     }
 
-    /** Answers are lost from now on; with {@code reset} calls too, and the connections that there are end. */
+    /** Starts dropping responses. With {@code reset}, also drops requests and closes existing connections. */
     void cut(boolean reset) {
         losesAnswers = true;
         losesCalls = reset;
@@ -50,7 +50,7 @@ final class ClientLink {
         }
     }
 
-    /** Connections that have lost bytes end. */
+    /** Restores the link and closes existing connections, which may have lost bytes. */
     void mend() {
         losesAnswers = false;
         losesCalls = false;
@@ -67,7 +67,7 @@ final class ClientLink {
         return connection;
     }
 
-    /** Nothing passes after something was lost: what follows a gap would be read as something else. */
+    /** Drops everything after the first loss, because bytes after a gap would be misparsed. */
     private final class Loss extends ChannelDuplexHandler {
 
         private boolean deaf;

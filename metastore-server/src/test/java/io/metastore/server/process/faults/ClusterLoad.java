@@ -36,18 +36,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Clients and watchers on all members, from {@link #start} to {@link #stop}. A client talks to one member only. One thread
- * keeps the watches open, asks how far they are, and starts others here and there; another compacts.
+ * Runs clients and watchers on all members, from {@link #start} to {@link #stop}. Each client uses one member. One
+ * thread keeps the watches open, requests their progress and starts random extra watches; another compacts.
  */
 final class ClusterLoad implements AutoCloseable {
 
     private static final int CLIENTS_PER_MEMBER = Integer.getInteger("faults.clients", 3);
-    /** One of so many works on keys, the others on registers that further ones do not use: their histories must be searched. */
+    /**
+     * Clients per group. One works on keys; the rest use the group's own registers, whose histories must be searched.
+     */
     private static final int CLIENTS_TOGETHER = 3;
 
-    /** Of everything. */
+    /** The number of watches on the whole key space. */
     private static final int WATCHES_PER_MEMBER = Integer.getInteger("faults.watches", 2);
-    /** Of a part of the keys, for a while. */
+    /** The number of short-lived watches on part of the key space. */
     private static final int SHORT_WATCHES = 60 * WATCHES_PER_MEMBER;
 
     private static final LoadClient.Manner MANNER =
@@ -61,14 +63,14 @@ final class ClusterLoad implements AutoCloseable {
     private final List<ClientLink> links = new ArrayList<>();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<ManagedChannel> watchChannels = new ArrayList<>();
-    /** Those that run by themselves, by what they work on. */
+    /** The clients that run on their own threads, by workload. */
     private final Map<String, List<LoadClient>> clients = new LinkedHashMap<>();
 
     private final List<LoadClient> leasePuts = new ArrayList<>();
-    /** Of the faults' own; called by the thread that injects them. */
+    /** Clients used only by the thread that injects faults. */
     private final List<LoadClient> probes = new ArrayList<>();
 
-    /** Of the client that compacts, one for each member. */
+    /** The compaction client's transaction clients, one per member. */
     private final List<LoadClient> transactions = new ArrayList<>();
 
     private final CompactionClient compactions;
@@ -183,7 +185,7 @@ final class ClusterLoad implements AutoCloseable {
         return leadership;
     }
 
-    /** How many calls that changed something, or might have, this member has answered. */
+    /** Returns the number of potentially mutating calls that the member has acknowledged. */
     long acknowledgedWrites(int member) {
         return acknowledgedWrites.get(member);
     }
@@ -200,7 +202,7 @@ final class ClusterLoad implements AutoCloseable {
                 .sum();
     }
 
-    /** Connections are tried at once again, not when gRPC thinks that it is time. */
+    /** Reconnects immediately, skipping gRPC's backoff. */
     void reconnect() {
         channels.forEach(ManagedChannel::resetConnectBackoff);
         watchChannels.forEach(ManagedChannel::resetConnectBackoff);
@@ -221,7 +223,7 @@ final class ClusterLoad implements AutoCloseable {
         }
     }
 
-    /** Does the member say of a put that it was not done? */
+    /** Whether the member definitely rejects a put. */
     boolean refusesWrites(int member) {
         LoadClient probe = probes.get(member);
         String id = "probe%d-%d".formatted(member, probe.calls().size());
@@ -240,7 +242,7 @@ final class ClusterLoad implements AutoCloseable {
         return channels.get(member);
     }
 
-    /** By what their clients worked on; after {@link #stop}. */
+    /** Returns the calls by workload. Call it after {@link #stop}. */
     Map<String, List<Call>> calls() {
         Map<String, List<LoadClient>> all = new LinkedHashMap<>(clients);
         all.put("leases", leasePuts);
@@ -257,7 +259,7 @@ final class ClusterLoad implements AutoCloseable {
         return leaseClients.stream().flatMap(client -> client.leases().stream()).toList();
     }
 
-    /** Those of everything, of one member. */
+    /** Returns one member's watches on the whole key space. */
     List<ResumingWatch> watches(int member) {
         return IntStream.range(0, watches.size())
                 .filter(i -> i % channels.size() == member)

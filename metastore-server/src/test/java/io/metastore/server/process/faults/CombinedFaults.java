@@ -8,7 +8,7 @@ import java.util.concurrent.locks.LockSupport;
 /** A fault while another lasts, or while the cluster recovers from another. */
 final class CombinedFaults {
 
-    /** What a member says before it opens its data. */
+    /** The message that a member logs before it opens its data. */
     private static final String STARTING = "\"starting\"";
 
     private final Scene scene;
@@ -32,7 +32,7 @@ final class CombinedFaults {
                 Scene.WORK_BOUND,
                 () -> step + ": the start of member " + victim,
                 () -> member.logOfThisStart().contains(STARTING) || !member.isAlive());
-        // Anywhere in its start, by the seed; the answer says whether that was over already.
+        // The seed picks a moment during startup. The result reports whether startup had already completed.
         LockSupport.parkNanos(step.lasting().toNanos() / 2);
         if (!member.isAlive()) {
             throw new AssertionError("%s: member %d does not start".formatted(step, victim));
@@ -47,7 +47,7 @@ final class CombinedFaults {
         String first = kills.end(step, Set.of(leader));
         int next = scene.awaitLeaderAmong(step, scene.othersThan(Set.of(leader)));
         String second = kills.end(step, Set.of(next));
-        // The first is back before the second, which may have entries that nobody else has.
+        // The first leader restarts before the second, which may have unreplicated entries.
         scene.member(leader).launch();
         scene.member(leader).awaitReady();
         scene.last(step, Set.of(next));
@@ -58,7 +58,7 @@ final class CombinedFaults {
     String killLeaderOnSlowNetwork(FaultStep step, int leader) {
         String effect = links.whileSlow(step, network.all(), () -> {
             String ended = kills.end(step, Set.of(leader));
-            // Each of the rounds of an election is late too.
+            // The slow network also delays each election round.
             scene.awaitLeaderAmong(step, scene.othersThan(Set.of(leader)), Scene.WORK_BOUND);
             scene.last(step, Set.of(leader));
             return ", %s, another leader".formatted(ended);

@@ -21,14 +21,14 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Compacts again and again, mostly to a revision at which something was deleted. A watch from there on must still be told of
- * the deletion; a transaction that reads what is gone must be refused, by all members alike. Runs on its own thread.
+ * Compacts repeatedly on its own thread, mostly at the revision of a delete. A watch from that revision must still
+ * receive the delete event, and all members must reject a transaction that reads a compacted revision.
  */
 final class CompactionClient implements Runnable {
 
     private static final long DEADLINE_SECONDS = 3;
 
-    /** Each is told all that comes until the next compaction. */
+    /** Each watch receives all events until the next compaction. */
     private static final int MOST_WATCHES = 200;
 
     private final Random random;
@@ -40,10 +40,10 @@ final class CompactionClient implements Runnable {
     private volatile boolean stopped;
 
     /**
-     * To be started when the watches have been.
+     * Creates a client to be started after the watches.
      *
-     * @param history what each member tells
-     * @param transactions a client of each member, for this one's calls alone
+     * @param history the watches that record each member's events
+     * @param transactions one dedicated client per member
      */
     CompactionClient(
             long seed, List<ProcessMember> members, List<ResumingWatch> history, List<LoadClient> transactions) {
@@ -57,7 +57,7 @@ final class CompactionClient implements Runnable {
         stopped = true;
     }
 
-    /** That of the last compaction, which may be under way or have failed; 1 before the first. */
+    /** Returns the revision of the last compaction, which may be in flight or have failed; 1 before the first. */
     long revision() {
         return revision;
     }
@@ -71,8 +71,8 @@ final class CompactionClient implements Runnable {
     public void run() {
         while (!stopped) {
             int member = random.nextInt(members.size());
-            // A new connection each time: it may come to an event loop of the member that serves no other watch. Such a
-            // loop has no recent changes at hand, so that the watch reads what the compaction has left.
+            // A new connection may land on an event loop that serves no other watch. Such a loop caches no recent
+            // events, so the watch reads from the compacted store.
             ManagedChannel channel = members.get(member).channel();
             try {
                 if (compact(channel)) {
@@ -86,9 +86,9 @@ final class CompactionClient implements Runnable {
         }
     }
 
-    /** Further than the last time, if there is more; true if the member says that it is done. */
+    /** Compacts at a newer revision, if there is one. Returns true if the member acknowledges it. */
     private boolean compact(ManagedChannel channel) {
-        // Never above what all watches have been told: the history must be read before it is erased.
+        // Compact only revisions that all watches have received, because compaction erases them.
         long known =
                 history.stream().mapToLong(ResumingWatch::lastRevision).min().orElse(revision);
         if (known <= revision) {
@@ -104,7 +104,7 @@ final class CompactionClient implements Runnable {
                             .build());
             return true;
         } catch (StatusRuntimeException notAnswered) {
-            return false; // it may have been done, and may yet
+            return false; // the compaction may have been applied, or may still be
         }
     }
 

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Waits until members that nobody disturbs any more say the same, and have ended what is to end. */
+/** Waits, after the last fault, until the members agree and abandoned leases have expired. */
 final class Convergence {
 
     private static final int ANSWER_SECONDS = 5;
@@ -40,7 +40,7 @@ final class Convergence {
         return violations;
     }
 
-    /** All leases that nobody keeps alive any more, which are all but those granted for ever. */
+    /** Waits until all leases except the permanent ones have expired. */
     void awaitEndOfLeases() {
         List<List<Long>> left = new ArrayList<>();
         if (!holds(left, Convergence::leases, () -> left.stream().allMatch(Workload.leases()::equals))) {
@@ -48,7 +48,7 @@ final class Convergence {
         }
     }
 
-    /** Waits until all members have the same hash of the same revision, and answers the revision. */
+    /** Waits until all members have the same hash at the same revision, and returns that revision. */
     long awaitHashes() {
         List<HashKVResponse> hashes = new ArrayList<>();
         if (!holds(
@@ -63,7 +63,7 @@ final class Convergence {
         return hashes.stream().mapToLong(HashKVResponse::getHashRevision).max().orElse(0);
     }
 
-    /** Each says of itself whom it knows; names and where clients reach them are agreed on like keys. */
+    /** Waits until the members' local member lists match. Names and client URLs are replicated like keys. */
     void awaitMemberLists() {
         List<List<Member>> lists = new ArrayList<>();
         if (!holds(lists, Convergence::members, () -> isSame(lists) && isWhole(lists.get(0)))) {

@@ -25,15 +25,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Bits of a member's files flip while it is down. It must say so and not serve, or stop as soon as it meets them; then it is
- * replaced as an operator would: removed, its data deleted, added, started.
+ * Flips bits in a stopped member's files. The member must report the corruption and refuse to start, or exit as soon as
+ * it reads the bits. It is then replaced as an operator would: removed, wiped, added and started.
  */
 final class DamageFaults {
 
     private static final Duration BOUND = Duration.ofSeconds(60);
     private static final int ANSWER_SECONDS = 5;
     private static final String READY = "ready to serve client requests";
-    /** Said only where all files of the state gave way to those of a newer snapshot, whose checksums were right. */
+    /** Logged only when a newer snapshot with valid checksums has replaced all state files. */
     private static final String STATE_REPLACED = "snapshot loaded";
 
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
@@ -74,7 +74,7 @@ final class DamageFaults {
                         said -> said.contains(STATE_REPLACED));
     }
 
-    /** @param isGone whether, by what the member has said, nothing is left of the damage that it could meet */
+    /** @param isGone whether the member's output shows that the corrupt data no longer exists */
     private String noticedAndReplaced(FaultStep step, int victim, String complaint, Predicate<String> isGone) {
         ProcessMember member = scene.member(victim);
         member.launch();
@@ -117,7 +117,7 @@ final class DamageFaults {
         return "%s, replaced in %d ms".formatted(effect, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
     }
 
-    /** Whatever a client can make the member look at; any of it may meet the damage, and then fails. */
+    /** Reads everything that a client can. Any request may hit the corruption and fail. */
     static void readEverything(Channel channel) {
         List<Runnable> questions = List.of(
                 () -> KVGrpc.newBlockingStub(channel)
@@ -137,16 +137,16 @@ final class DamageFaults {
             try {
                 question.run();
             } catch (StatusRuntimeException failed) {
-                // That the member ends is what is waited for.
+                // Expected: the caller waits for the member to exit.
             }
         }
     }
 
-    /** Of a member that is down. With its next start it joins as a new one. */
+    /** Removes and re-adds a stopped member, which joins as a new member at its next start. */
     void removeAndAdd(FaultStep step, int victim) {
         ProcessMember member = scene.member(victim);
         Set<Integer> others = scene.othersThan(Set.of(victim));
-        // What is not answered may have been done, so each time the list says what is left to do.
+        // A request without a response may have been applied, so each attempt reads the member list first.
         long[] removed = new long[1];
         Eventually.await(BOUND, () -> step + ": member " + victim + " is removed and added", () -> {
             int other = others.stream()

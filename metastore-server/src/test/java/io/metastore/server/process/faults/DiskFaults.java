@@ -15,15 +15,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** What happens to a whole disk: the power goes, it fails, it fills. */
+/** Faults of a whole disk: power cuts, I/O errors and lack of space. */
 final class DiskFaults {
 
-    /** A member that met damage or a failing disk while it served. */
+    /** The exit code of a running member that finds corruption or a failing disk. */
     static final int EXIT_FATAL = 3;
 
     private static final String EIO = "Input/output error";
     private static final String ENOSPC = "No space left on device";
-    /** Less than a member wants to be free. */
+    /** Less than the free space that a member requires. */
     private static final long NEARLY_FULL_BYTES = 48L << 20;
 
     private static final int ANSWER_SECONDS = 5;
@@ -36,7 +36,7 @@ final class DiskFaults {
         this.disks = disks;
     }
 
-    /** All of these at once, or as near to it as one after the other can be: first all disks, then all processes. */
+    /** Cuts the victims' power almost simultaneously: fails all disks first, then kills all processes. */
     String cutPower(FaultStep step, Set<Integer> victims, int leader) {
         victims.forEach(victim -> disks.get(victim).fail());
         scene.kill(victims);
@@ -50,7 +50,7 @@ final class DiskFaults {
         return effect;
     }
 
-    /** The member must end by itself: it cannot know what of its log is on the device. */
+    /** The member must exit by itself, because it cannot know which log entries are durable. */
     String fail(FaultStep step, int victim) {
         disks.get(victim).fail();
         String effect = awaitFatal(scene, step, victim, EIO);
@@ -60,7 +60,7 @@ final class DiskFaults {
         return effect;
     }
 
-    /** The alarm that the member raises holds for all; reads and what frees space go on. */
+    /** The member's alarm applies to the whole cluster. Reads and requests that free space still succeed. */
     String fill(FaultStep step, int victim) {
         boolean wholly = step.kind() == FaultKind.DISK_FULL;
         LoopDisk disk = disks.get(victim);
@@ -86,7 +86,7 @@ final class DiskFaults {
             member.awaitReady();
         }
         disk.makeRoom();
-        // It looks at its disk about once a second, and raises the alarm again until it has.
+        // The member checks its disk about once per second, and raises the alarm again until that check.
         scene.awaitAllServe(step, () -> {
             if (!member.isAlive()) {
                 awaitFatal(scene, step, victim, ENOSPC);
@@ -97,7 +97,7 @@ final class DiskFaults {
         return effect;
     }
 
-    /** Waits until the member has ended by its fatal handler, and says that this error is why. */
+    /** Waits until the member exits through its fatal error handler and logs the given error as the cause. */
     static String awaitFatal(Scene scene, FaultStep step, int victim, String error) {
         ProcessMember member = scene.member(victim);
         if (!member.endsWithin(Scene.EFFECT_BOUND)) {
@@ -113,7 +113,7 @@ final class DiskFaults {
         return "exit code %d after %s".formatted(member.exitCode(), error);
     }
 
-    /** Until the alarm is known there a write may still pass. */
+    /** Waits until the member rejects writes. A write may succeed until the member learns of the alarm. */
     private void requireRefusing(FaultStep step, int member) {
         Eventually.await(Scene.EFFECT_BOUND, () -> step + ": refused by member " + member, () -> {
             scene.load().reconnect();
@@ -146,7 +146,7 @@ final class DiskFaults {
                                         .build()));
                 return;
             } catch (StatusRuntimeException noAnswer) {
-                // The next one, or the next time.
+                // Try the next member, or retry on the next call.
             }
         }
     }

@@ -26,10 +26,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Brings a member to a failpoint, and has it stand there while its other threads go on. */
+/** Drives a member to a failpoint and blocks it there while its other threads continue. */
 final class FailpointFaults {
 
-    /** An occasion may pass another way: somebody else leads by then, or a snapshot takes the place of entries. */
+    /** An attempt can miss the failpoint if the leader changes or a snapshot is sent instead of entries. */
     private static final int ATTEMPTS = 8;
 
     private static final Duration REACH_BOUND = Duration.ofSeconds(15);
@@ -47,7 +47,7 @@ final class FailpointFaults {
         this.traps = traps;
     }
 
-    /** Answers who stands at the step's failpoint, and is to be ended now. */
+    /** Returns the member that is blocked at the step's failpoint and must now be crashed. */
     int hold(FaultStep step) {
         Failpoint failpoint = step.failpoint().orElseThrow();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -67,14 +67,17 @@ final class FailpointFaults {
         throw new AssertionError("%s had no effect: not reached in %d attempts".formatted(step, ATTEMPTS));
     }
 
-    /** The bound counts from when all serve: on a busy machine a start and the fetch of a snapshot alone take longer. */
+    /**
+     * The timeout starts once all members serve, because startup and a snapshot download can exceed it on a busy
+     * machine.
+     */
     private boolean comesBy(Trap trap) {
         BooleanSupplier allServe = scene.allServeFromNow();
         Eventually.holds(Scene.WORK_BOUND, () -> trap.isReached() || allServe.getAsBoolean());
         return Eventually.holds(REACH_BOUND, trap::isReached);
     }
 
-    /** Takes back what an occasion has left, when all serve again. */
+    /** Undoes the step's setup once all members serve again. */
     void tidyUp(FaultStep step) {
         if (step.failpoint().orElseThrow().occasion() != Occasion.ADDS_MEMBER) {
             return;
@@ -91,7 +94,7 @@ final class FailpointFaults {
         });
     }
 
-    /** Arms the trap of the member that it answers. */
+    /** Triggers the failpoint's situation and returns the member whose trap is armed. */
     private int bringAbout(FaultStep step, Failpoint failpoint, int leader, int follower) {
         int either = step.reset() ? leader : follower;
         return switch (failpoint.occasion()) {
@@ -130,7 +133,7 @@ final class FailpointFaults {
         return victim;
     }
 
-    /** Where the load comes by all the time, a thread is late there first, and goes on: that is what races need. */
+    /** At a failpoint that the load reaches constantly, first delays a thread and releases it, to provoke races. */
     private int stallOnce(FaultStep step, Failpoint failpoint, int victim) {
         Trap trap = traps.get(victim);
         trap.arm(failpoint);
@@ -143,7 +146,9 @@ final class FailpointFaults {
         return victim;
     }
 
-    /** The log loses what the snapshot before the newest holds, and the first may have been under way: three are enough. */
+    /**
+     * Three snapshots suffice: each truncates the log up to the previous one, and the first may already be in progress.
+     */
     private void leaveBehind(FaultStep step, int follower, int leader) {
         scene.kill(Set.of(follower));
         ProcessMember ahead = scene.member(leader);
@@ -173,11 +178,13 @@ final class FailpointFaults {
                     .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                     .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
         } catch (StatusRuntimeException noAnswer) {
-            // Then nobody comes by, and there is another attempt.
+            // The failpoint is then not reached, and the caller retries.
         }
     }
 
-    /** One that never starts. It is refused until the members have been in touch for some seconds. */
+    /**
+     * Adds a learner that never starts. The request is rejected until the members have been connected for some seconds.
+     */
     private void addLearner(FaultStep step, int leader) {
         MemberAddRequest request = MemberAddRequest.newBuilder()
                 .addPeerURLs("http://127.0.0.1:" + FreePorts.next())

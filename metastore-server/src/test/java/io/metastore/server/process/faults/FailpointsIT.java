@@ -20,10 +20,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Wherever a member ends, clients see one history: the rounds of {@link FaultsIT}, and its options, with a kill or a power cut at
- * one {@link Failpoint} after the other. In the build at ten that the seed chooses, of a single member; with {@code -Dfailpoints=all}
- * at every one in each round, with {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET} at those, of three members. One that is not reached
- * fails the run.
+ * Clients see one history wherever a member crashes. Runs the rounds of {@link FaultsIT}, with its options, and with a
+ * kill or power cut at each {@link Failpoint} in turn. A build uses a single member and ten failpoints chosen by the
+ * seed. {@code -Dfailpoints=all} uses every failpoint in each round, and {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET}
+ * the named ones, both on three members. An unreached failpoint fails the run.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")
@@ -34,16 +34,16 @@ class FailpointsIT {
 
     private static final String NAMES = System.getProperty("failpoints", "");
 
-    /** In the build one: three take twice the time. */
+    /** A normal build uses one member, because three take twice as long. */
     private static final int MEMBERS = Integer.getInteger("faults.members", NAMES.isEmpty() ? 1 : 3);
 
-    /** A member that is away for a moment needs a snapshot. */
+    /** Low enough that a member needs a snapshot after a brief outage. */
     private static final int SNAPSHOT_COUNT = 100;
 
     private static final FaultSeries SERIES = new FaultSeries("failpoints", SNAPSHOT_COUNT);
 
     @Test
-    void clientsSeeOneHistoryWhereverAMemberEnds(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+    void clientsSeeOneHistoryWhereverAMemberCrashes(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         boolean disks = Means.DISKS.areThere(directory);
         Program server = Binaries.metastore().withJavaOption(Failpoint.javaOption(directory));

@@ -1,8 +1,8 @@
 package io.metastore.server.process.faults;
 
 /**
- * What can happen to a cluster of three. Who leads is looked up when it happens. Of five members two are killed, cut off or
- * without power where it is one of three, but for the {@link CombinedFaults}.
+ * The faults for a three-member cluster. The leader is determined at injection time. A kill, partition or power cut
+ * that hits one of three members hits two of five, except in {@link CombinedFaults}.
  */
 enum FaultKind {
     KILL_LEADER,
@@ -12,7 +12,7 @@ enum FaultKind {
     PAUSE_FOLLOWER,
     LEADER_ALONE,
     FOLLOWER_ALONE,
-    /** What the leader sends is lost, what it is sent arrives. */
+    /** The leader's outgoing messages are dropped; incoming ones arrive. */
     LEADER_NOT_HEARD,
     LEADER_HEARS_NOTHING,
     /** Nobody can connect to the leader, as behind a firewall. The connections that it makes work, both ways. */
@@ -24,44 +24,44 @@ enum FaultKind {
     /** The leader and one follower do not reach each other; the other follower reaches both. */
     LEADER_AND_FOLLOWER_APART,
     ALL_ALONE,
-    /** Of five: the leader keeps one follower, and the other three each other. */
+    /** Five members: the leader and one follower are partitioned from the other three. */
     LEADER_IN_MINORITY,
-    /** Of five: two followers have only each other. */
+    /** Five members: two followers are partitioned from the other three. */
     FOLLOWERS_IN_MINORITY,
-    /** Of five: two and two do not reach each other, and all reach the fifth. */
+    /** Five members: two pairs cannot reach each other, but both reach the fifth member. */
     BRIDGE,
-    /** Of five: each reaches its two neighbours, so each sees a majority and no two see the same. */
+    /** Five members: each reaches only its two neighbours, so each sees a different majority. */
     RING,
-    /** The clients of one member get no answers; in half of the cases they lose their connections, and can make none. */
+    /** One member's clients get no responses. In half of the cases they are also disconnected and cannot reconnect. */
     CLIENTS_CUT,
     SLOW_LEADER,
     SLOW_NETWORK,
-    /** Killed, and again while it starts. */
+    /** A member is killed, and killed again during startup. */
     KILL_AGAIN_AT_START,
-    /** The leader, and its successor as soon as that says that it leads. */
+    /** The leader is killed, and so is its successor as soon as it reports leadership. */
     KILL_NEXT_LEADER_TOO,
     KILL_LEADER_ON_SLOW_NETWORK,
-    /** A follower is alone, and is let back when the leader is dead. */
+    /** A follower is isolated until the leader has been killed. */
     KILL_LEADER_WHILE_FOLLOWER_LAGS,
-    /** What was not yet on the leader's disk is gone. */
+    /** The leader loses its unsynced writes. */
     POWER_CUT_LEADER(Means.DISKS),
     POWER_CUT_FOLLOWER(Means.DISKS),
     POWER_CUT_ALL(Means.DISKS),
-    /** From one moment on the disk answers everything with EIO. */
+    /** All disk I/O starts failing with EIO. */
     DISK_FAILS(Means.DISKS),
-    /** So little room is left that the member must raise an alarm, and none of them takes what needs more. */
+    /** Free space is so low that the member must raise an alarm, and all members reject requests that add data. */
     DISK_NEARLY_FULL(Means.DISKS),
     /** No byte is left: ENOSPC for whatever grows. */
     DISK_FULL(Means.DISKS),
-    /** One sync of the log answers EIO, and the ones after it success, as the kernel does. */
+    /** One fsync of the log returns EIO and later ones succeed, as in the kernel. */
     LOG_SYNC_FAILS(Means.PRELOAD),
     /** The same for a file of the state. */
     STATE_SYNC_FAILS(Means.PRELOAD),
-    /** Minutes ahead or back, and right again. */
+    /** One member's clock jumps minutes forward or back, and is then corrected. */
     CLOCK_OF_ONE_JUMPS(Means.PRELOAD),
-    /** The leader's ahead, the others' back, and again, several times. */
+    /** The leader's clock jumps forward and the followers' clocks jump back, several times. */
     CLOCKS_JUMP_APART(Means.PRELOAD),
-    /** In what was synced and committed, of a member that is down; it is replaced. */
+    /** Bits flip in fsynced, committed log entries of a stopped member, which is then replaced. */
     LOG_BIT_FLIPS,
     /** The same in the files of the state. */
     STATE_BITS_FLIP,
@@ -82,7 +82,7 @@ enum FaultKind {
     /** This kind and the next run on a separate cluster; see {@link IdleClusterFaults}. */
     KILL_IDLE_LEARNER,
     MISSED_PROMOTION,
-    /** While a thread stands at the failpoint that the step names. */
+    /** A member is killed while a thread is blocked at the step's failpoint. */
     KILL_AT_FAILPOINT,
     POWER_CUT_AT_FAILPOINT(Means.DISKS);
 
@@ -96,12 +96,15 @@ enum FaultKind {
         this.means = means;
     }
 
-    /** What the machine must have for it. */
+    /** Returns the machine capability that this fault requires. */
     Means means() {
         return means;
     }
 
-    /** Whether it can happen to so many members. Among three the shapes of five are others of this list, or cut nothing. */
+    /**
+     * Whether the fault applies to this cluster size. On three members, five-member partitions are duplicates or
+     * no-ops.
+     */
     boolean fits(int members, int learners) {
         return switch (this) {
             case LEADER_IN_MINORITY, FOLLOWERS_IN_MINORITY, BRIDGE, RING -> members == 5;
@@ -123,7 +126,7 @@ enum FaultKind {
         return this == KILL_AT_FAILPOINT || this == POWER_CUT_AT_FAILPOINT;
     }
 
-    /** Whether two members that take writes are left, so that writes must go on while it lasts. */
+    /** Whether a writable quorum remains, so that writes must continue during the fault. */
     boolean leavesMajority() {
         return switch (this) {
             case KILL_ALL, ALL_ALONE, POWER_CUT_ALL, DISK_NEARLY_FULL, DISK_FULL -> false;

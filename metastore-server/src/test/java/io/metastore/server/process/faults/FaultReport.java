@@ -18,7 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What was done, seen and checked, in one round or in many. Of one thread at a time. */
+/** The faults, observations and checks of one or more rounds. Not thread-safe. */
 final class FaultReport {
 
     private final Map<FaultKind, List<String>> injections = new EnumMap<>(FaultKind.class);
@@ -33,7 +33,7 @@ final class FaultReport {
     private long watches;
     private long watchEvents;
 
-    /** On a cluster of so many, as all rounds of a report are. */
+    /** Counts a round. All rounds of a report have the same cluster size. */
     void addRound(int members) {
         this.members = members;
         rounds++;
@@ -60,12 +60,12 @@ final class FaultReport {
         injections.computeIfAbsent(kind, any -> new ArrayList<>()).add(effect);
     }
 
-    /** A member was ended at it. */
+    /** Records that a member was crashed at the failpoint. */
     void addHit(Failpoint failpoint) {
         hits.merge(failpoint, 1, Integer::sum);
     }
 
-    /** Processes that kill -9 ended, and nothing else befell. */
+    /** Counts processes whose only fault was SIGKILL. */
     void addKilled(int processes) {
         killed += processes;
     }
@@ -121,13 +121,13 @@ final class FaultReport {
         return rounds;
     }
 
-    /** A few words, for a round. */
+    /** Returns a one-line summary of a round. */
     String summary() {
         return "%d faults, %d calls, %d watch events; violations: %d"
                 .formatted(injected(), operations(), watchEvents, violations.size());
     }
 
-    /** All that a plan for such runs asks for. */
+    /** Returns the totals that a fault test plan requires. */
     private String totals() {
         int atOnce = injected(FaultKind.POWER_CUT_ALL);
         return ("%d rounds, each on a new cluster of %d; %d faults injected and verified, with %d processes ended by"
@@ -162,9 +162,9 @@ final class FaultReport {
     }
 
     /**
-     * The same with tables, for a document.
+     * Writes the report as Markdown with tables.
      *
-     * @param run how it was run, a line that introduces the rest
+     * @param run an introductory line that describes the run
      */
     void writeMarkdown(Path file, String run) {
         StringBuilder text = new StringBuilder();

@@ -30,10 +30,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A new cluster, load, a schedule of faults, rest, and the checks of all that was seen. */
+/** Runs a fault schedule on a new cluster under load, lets the cluster settle and checks the recorded history. */
 final class FaultRound {
 
-    /** Of a cluster, unless a test has a reason for another size: three, or five. */
+    /** The default cluster size: three or five. */
     static final int MEMBERS = Integer.getInteger("faults.members", 3);
 
     /**
@@ -45,7 +45,7 @@ final class FaultRound {
     /** Acknowledged before the first fault, and again after the last, however slow the machine is. */
     private static final long LEAST_WRITES = 100;
 
-    /** Of the search for the order of one register's calls. */
+    /** The timeout of the linearizability search for one register. */
     private static final Duration SEARCH_BOUND = Duration.ofSeconds(10);
 
     private static final Duration DUMP_TIME = Duration.ofSeconds(2);
@@ -56,16 +56,16 @@ final class FaultRound {
     private final Pace pace;
     private final FaultReport report;
 
-    /** Members that are up; all, unless one has ended that nobody killed. */
+    /** The running members: all of them, unless one exited unexpectedly. */
     private final List<Integer> serving;
 
     /**
-     * What is to happen.
+     * The parameters of a round.
      *
-     * @param seed of what clients do
-     * @param leases whether some clients use leases, whose ends are then waited for
-     * @param eased whether clients go easy between the faults; see {@link Pace}
-     * @param patience how long members may take, after the last fault, to agree and to end what has to end
+     * @param seed the seed of the client workload
+     * @param leases whether some clients use leases, whose expiry the round then awaits
+     * @param eased whether clients slow down between faults; see {@link Pace}
+     * @param patience the time allowed after the last fault for members to converge and leases to expire
      */
     record Plan(int members, long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration patience) {
 
@@ -114,13 +114,13 @@ final class FaultRound {
         }
     }
 
-    /** A member that hangs says nothing else of where. */
+    /** Only a thread dump shows where a member hangs. */
     private static void dumpThreads(ProcessCluster cluster) {
         cluster.members().stream().filter(ProcessMember::isAlive).forEach(ProcessMember::dumpThreads);
         LockSupport.parkNanos(DUMP_TIME.toNanos());
     }
 
-    /** Ends where a member has ended that was not killed, or does not come back; false then. */
+    /** Stops and returns false if a member exits unexpectedly or fails to restart. */
     private boolean runSchedule(Nemesis nemesis, ProcessCluster cluster) {
         for (FaultStep step : plan.schedule()) {
             try {
@@ -144,7 +144,7 @@ final class FaultRound {
         return true;
     }
 
-    /** Notes who does; true if all do. */
+    /** Records which members are running. Returns true if all are. */
     private boolean findServing(ProcessCluster cluster, String after) {
         serving.clear();
         for (int i = 0; i < plan.members(); i++) {
@@ -248,7 +248,7 @@ final class FaultRound {
         }
     }
 
-    /** When the first of the watches was told of each revision. */
+    /** Returns the time at which each revision first reached any watch. */
     private Map<Long, Long> arrivals(ClusterLoad load) {
         Map<Long, Long> first = new HashMap<>();
         for (int member = 0; member < plan.members(); member++) {
@@ -259,7 +259,7 @@ final class FaultRound {
         return first;
     }
 
-    /** One log of what all watches of everything told; each of them is then compared with it. Its events are plain ones. */
+    /** Merges the full-range watches without {@code prev_kv} into one log. Every watch is later checked against it. */
     private static EventLog merge(List<WatchRecord> records) {
         TreeMap<Long, List<Event>> merged = new TreeMap<>();
         for (WatchRecord record : records) {

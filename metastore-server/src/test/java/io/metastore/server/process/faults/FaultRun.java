@@ -12,15 +12,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Rounds on some clusters side by side, on each one after the other: while one waits for an election or the end of a fault, the
- * others go on. They share the machine and nothing else.
+ * Runs rounds on several clusters in parallel, and sequentially on each. While one cluster waits for an election or a
+ * fault, the rest make progress. They share only the machine.
  */
 final class FaultRun {
 
     private final Round round;
     private final AtomicLong nextSeed;
     private final Map<Long, FaultReport> reports = new ConcurrentSkipListMap<>();
-    /** Something was found, or a round could not be brought to its end: no cluster begins another. */
+    /** Set when a round finds a violation or fails. No further round starts. */
     private volatile boolean over;
 
     /** One round on a new cluster. */
@@ -37,7 +37,7 @@ final class FaultRun {
         this.round = round;
     }
 
-    /** One round at least on each cluster; no further one begins when the time has passed, so many have begun, or something was found. */
+    /** Runs at least one round per cluster, and starts more until the time limit, the round limit or a violation. */
     void run(int clusters, Duration time, long mostRounds) throws Exception {
         AtomicLong begun = new AtomicLong(clusters);
         long end = System.nanoTime() + time.toNanos();
@@ -57,7 +57,7 @@ final class FaultRun {
         }
     }
 
-    /** Of all rounds together. */
+    /** Returns the combined report of all rounds. */
     FaultReport report() {
         FaultReport all = new FaultReport();
         reports.forEach(all::add);

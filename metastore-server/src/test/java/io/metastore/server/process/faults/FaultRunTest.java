@@ -17,7 +17,7 @@ class FaultRunTest {
     private static final Duration LONGER_THAN_THE_TEST = Duration.ofHours(1);
 
     @Test
-    void roundsGoOnSideBySideAndAreAddedUp() throws Exception {
+    void roundsRunInParallelAndReportsAreCombined() throws Exception {
         Phaser both = new Phaser(2);
         FaultRun run = new FaultRun(7, (seed, report) -> {
             both.arriveAndAwaitAdvance();
@@ -57,7 +57,7 @@ class FaultRunTest {
     }
 
     @Test
-    void endsAfterSoManyRounds() throws Exception {
+    void stopsAtRoundLimit() throws Exception {
         FaultRun run = new FaultRun(1, (seed, report) -> report.addRound(3));
 
         run.run(2, Duration.ofHours(1), 5);

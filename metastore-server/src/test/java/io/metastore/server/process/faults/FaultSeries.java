@@ -10,13 +10,13 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
-/** The rounds of one test, as many and as long as the options {@code -Dfaults.*} say, and their report. */
+/** Runs one test's rounds as configured by the {@code -Dfaults.*} options, and reports the results. */
 final class FaultSeries {
 
-    /** In which further rounds begin; zero for one round. */
+    /** The period during which new rounds may start; zero means a single round. */
     static final Duration TIME = Duration.ofMinutes(Long.getLong("faults.minutes", 0));
 
-    /** The build's one round is, unless {@code -Dfaults.eased=false}. */
+    /** Whether clients slow down between faults. True for a single round, unless {@code -Dfaults.eased=false}. */
     private static final boolean EASED =
             Boolean.parseBoolean(System.getProperty("faults.eased", Boolean.toString(TIME.isZero())));
 
@@ -31,7 +31,7 @@ final class FaultSeries {
         this.snapshotCount = snapshotCount;
     }
 
-    /** @param schedules gives that of a seed */
+    /** @param schedules creates the schedule for a seed */
     FaultReport run(Program server, int members, Path directory, LongFunction<List<FaultStep>> schedules)
             throws Exception {
         Program program = server.withFlags("--snapshot-count=" + snapshotCount)
@@ -66,7 +66,7 @@ final class FaultSeries {
         return report;
     }
 
-    /** What this run was told, to be told again. */
+    /** Returns the options needed to reproduce this run. */
     private static String options() {
         return System.getProperties().stringPropertyNames().stream()
                 .filter(name ->

@@ -12,10 +12,10 @@ import java.util.Random;
 /**
  * One entry of a schedule.
  *
- * @param lasting how long the fault lasts, at least; longer if its effect takes longer to show
- * @param delay of each piece on slow links, and of a thread at a failpoint
- * @param which of the followers it meets
- * @param reset whether links are cut by resetting connections, or hold what they are given
+ * @param lasting the fault's minimum duration, extended until its effect is visible
+ * @param delay the delay of each chunk on a slow link, or of a thread at a failpoint
+ * @param which selects the affected follower
+ * @param reset whether a cut link resets connections instead of holding their data
  */
 record FaultStep(
         FaultKind kind, Duration lasting, Duration delay, int which, boolean reset, Optional<Failpoint> failpoint) {
@@ -25,7 +25,7 @@ record FaultStep(
         return new Random(delay.toMillis() * 10_000 + lasting.toMillis());
     }
 
-    /** So many steps; each of these kinds comes once before any comes again. The same seed gives the same steps. */
+    /** Returns a schedule determined by the seed, in which every kind occurs once before any repeats. */
     static List<FaultStep> schedule(long seed, int steps, Collection<FaultKind> possible) {
         Random random = new Random(seed);
         List<FaultStep> schedule = new ArrayList<>();
@@ -40,18 +40,18 @@ record FaultStep(
         return schedule;
     }
 
-    /** One step of each of these, in their order; how each goes comes from the seed. */
+    /** Returns one step per kind, in order, with parameters drawn from the seed. */
     static List<FaultStep> inOrder(long seed, List<FaultKind> kinds) {
         Random random = new Random(seed);
         return kinds.stream().map(kind -> any(kind, random)).toList();
     }
 
     /**
-     * A short step at each of these, in their order.
+     * Returns one short step per failpoint, in order.
      *
-     * @param disks whether power can be cut: then it is at each failpoint with one of any three seeds in a row
+     * @param disks whether power cuts are possible; if so, each failpoint gets one in any three consecutive seeds
      */
-    @SuppressWarnings("EnumOrdinal") // any number would do that stays the same
+    @SuppressWarnings("EnumOrdinal") // any stable number would do
     static List<FaultStep> atFailpoints(long seed, List<Failpoint> failpoints, boolean disks) {
         Random random = new Random(seed);
         List<FaultStep> schedule = new ArrayList<>();

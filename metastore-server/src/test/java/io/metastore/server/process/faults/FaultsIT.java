@@ -15,12 +15,15 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whatever happens to three members, their clients see one history. In the build one short round; with
- * {@code -Dfaults.minutes=30} as many rounds as fit, or as {@code -Dfaults.rounds} says, each on a new cluster; with {@code -Dfaults.clusters=2} on two at a time;
- * with {@code -Dfaults.seed=N} the schedule of that seed; with {@code -Dfaults.kinds=KILL_ALL,DISK_FULL} only faults of these
- * kinds; with {@code -Dfaults.members=5} to five members. {@code -Dfaults.clients=5} and {@code -Dfaults.watches=3} are for each
- * member; {@code -Dfaults.java} has options for their JVMs. With {@code -Dfaults.report=file} the summary is also written there,
- * in Markdown. {@code -Dfaults.learners=1} adds a learner to each cluster.
+ * Clients of a three-member cluster see one history under any fault. A normal build runs one short round.
+ *
+ * <p>{@code -Dfaults.minutes=30} runs as many rounds as fit, up to {@code -Dfaults.rounds}, each on a new cluster.
+ * {@code -Dfaults.clusters=2} runs two clusters at a time. {@code -Dfaults.seed=N} sets the schedule's seed, and {@code
+ * -Dfaults.kinds=KILL_ALL,DISK_FULL} restricts the faults.
+ *
+ * <p>{@code -Dfaults.members=5} sets the cluster size, and {@code -Dfaults.learners=1} adds a learner. {@code
+ * -Dfaults.clients=5} and {@code -Dfaults.watches=3} apply per member. {@code -Dfaults.java} sets the members' JVM
+ * options. {@code -Dfaults.report=file} also writes the summary to a Markdown file.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")

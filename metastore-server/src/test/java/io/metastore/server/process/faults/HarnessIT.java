@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The load, the faults and the checks of {@link FaultsIT}, where it is known what they have to say. */
+/** Validates the load, faults and checks of {@link FaultsIT} on cases with a known result. */
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class HarnessIT {
@@ -28,14 +28,14 @@ class HarnessIT {
     private static final int MOST_ROUNDS = 4;
 
     private static final Duration PATIENCE = Duration.ofSeconds(15);
-    /** They break nothing, and give the clients some seconds. */
+    /** Harmless faults that let the clients run for a few seconds. */
     private static final List<FaultKind> HARMLESS = List.of(FaultKind.SLOW_LEADER, FaultKind.SLOW_LEADER);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path directory;
 
     @Test
-    void nothingIsFoundOnThreeMembersOfEtcd() {
+    void threeMemberEtcdClusterHasNoViolations() {
         FaultReport report = round(Binaries.etcd(), 0);
 
         assertThat(report.operations()).isPositive();
@@ -60,7 +60,7 @@ class HarnessIT {
         try (PeerNetwork network = new PeerNetwork();
                 MemberMachines machines = MemberMachines.make(directory, 3, List.of(step));
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
-            cluster.members().forEach(network::proxyOf); // which nobody is told of
+            cluster.members().forEach(network::proxyOf); // never advertised
             try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
                 Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines, Binaries.etcd(), directory);
 

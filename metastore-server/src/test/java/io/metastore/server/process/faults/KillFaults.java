@@ -19,7 +19,7 @@ final class KillFaults {
         this.load = scene.load();
     }
 
-    /** How many processes kill -9 has ended and nothing else: those without power, or damaged then, are not among them. */
+    /** Returns the number of plain SIGKILLs, excluding those that are part of a power cut or corruption. */
     int killed() {
         return killed;
     }
@@ -45,7 +45,7 @@ final class KillFaults {
         return effect;
     }
 
-    /** Leaves them down. */
+    /** Kills the members without restarting them. */
     String end(FaultStep step, Set<Integer> doomed) {
         scene.kill(doomed);
         killed += doomed.size();

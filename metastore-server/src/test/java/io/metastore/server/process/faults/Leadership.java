@@ -13,7 +13,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Who leads, as the members say themselves. */
+/** Finds the leader from the members' own status. */
 final class Leadership {
 
     private static final Duration BOUND = Duration.ofSeconds(30);
@@ -24,7 +24,7 @@ final class Leadership {
         this.channels = channels;
     }
 
-    /** The member that leads and that all follow, in one term. */
+    /** Waits until all members report the same leader and term, and returns that leader. */
     int await() {
         int[] found = new int[1];
         Eventually.await(BOUND, () -> "all members agree on who leads", () -> {
@@ -41,7 +41,7 @@ final class Leadership {
         return found[0];
     }
 
-    /** One of these members that says it leads. */
+    /** Returns one of these members that reports itself as leader. */
     OptionalInt among(Collection<Integer> members) {
         return members.stream().mapToInt(Integer::intValue).filter(this::leads).findFirst();
     }

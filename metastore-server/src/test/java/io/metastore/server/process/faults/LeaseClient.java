@@ -23,8 +23,8 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Takes one lease after the other: attaches a key or two, keeps it alive for a while through any member, and revokes it or lets
- * it end. Runs on its own thread.
+ * Uses one lease at a time on its own thread: attaches one or two keys, keeps the lease alive through any member for a
+ * while, and then revokes it or lets it expire.
  */
 final class LeaseClient implements Runnable {
 
@@ -74,7 +74,7 @@ final class LeaseClient implements Runnable {
             ttl = granted.getTTL();
             confirmed.add(sent);
         } catch (StatusRuntimeException notAnswered) {
-            // It may exist, without keys; it must end all the same.
+            // The lease may exist without keys, and must still expire.
             leases.add(new LeaseUse(id, 0, List.of(), Long.MAX_VALUE));
             return;
         }
@@ -125,7 +125,7 @@ final class LeaseClient implements Runnable {
         try {
             lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
         } catch (StatusRuntimeException notAnswered) {
-            // Then it ends by itself.
+            // The lease then expires instead.
         }
     }
 

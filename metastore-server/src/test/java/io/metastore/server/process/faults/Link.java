@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** The way from one member to another, one direction of it. Guarded by its own monitor. */
+/** One direction of the network link between two members. Guarded by its own monitor. */
 final class Link {
 
-    /** What becomes of bytes on the way. */
+    /** How the link treats bytes in transit. */
     enum State {
         OPEN,
-        /** They arrive each piece late. */
+        /** Each chunk is delayed. */
         SLOW,
-        /** They wait, and arrive when the link is open again, as after lost packets. */
+        /** Bytes are held until the link reopens, as with retransmission after packet loss. */
         HELD,
         /** Connections are reset, new ones refused. */
         CUT,
@@ -27,11 +27,11 @@ final class Link {
     private long delayed;
 
     /**
-     * What happened on a link since it was made.
+     * The link's cumulative counters.
      *
-     * @param passed bytes that went through
-     * @param stopped pieces that were held, and connections that were reset or refused
-     * @param delayed pieces that were late
+     * @param passed bytes forwarded
+     * @param stopped chunks held, plus connections reset or refused
+     * @param delayed chunks delayed
      */
     record Counts(long passed, long stopped, long delayed) {}
 
@@ -72,7 +72,7 @@ final class Link {
         stopped++;
     }
 
-    /** Returns when so many bytes may go on. */
+    /** Blocks until the bytes may be forwarded. */
     void pass(int bytes) throws IOException {
         long lateNanos = admit(bytes, false);
         if (lateNanos > 0) {
@@ -81,7 +81,7 @@ final class Link {
         }
     }
 
-    /** Answers 0 when they may go on, or how long they must wait first. */
+    /** Returns the nanoseconds to wait before forwarding the bytes, or 0 to forward them now. */
     private synchronized long admit(int bytes, boolean late) throws IOException {
         if (state == State.HELD) {
             stopped++;

@@ -12,11 +12,11 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * Where in a raft log bits count: in the frames of entries that were committed, are still part of the log, and have a later frame
- * behind them. No frame is written before the one ahead of it is on the disk, so what these hold was synced; of the last frame of
- * all nobody can tell a flipped bit from a torn end.
+ * Finds the bytes of a Raft log in which corruption must be detected: frames of committed entries that are still in the
+ * log and are followed by another frame. A frame is written only after its predecessor is fsynced, so these frames are
+ * durable. In the last frame, a flipped bit looks like a torn write.
  *
- * <p>Reads the format by itself: had it the server's own code, it would share its mistakes.
+ * <p>This class parses the format independently, so that it does not share the server's bugs.
  */
 final class LogBits {
 
@@ -36,7 +36,7 @@ final class LogBits {
         }
     }
 
-    /** The bytes that count of a log whose member had applied so much; empty if there are none. */
+    /** Returns the ranges in which corruption must be detected, given the applied index. May be empty. */
     static List<BitFlips.Range> of(Path log, long applied) {
         return entryFrames(log, applied).stream()
                 .map(frame -> new BitFlips.Range(frame.file, frame.offset, FRAME_HEADER_BYTES + frame.payloadBytes))

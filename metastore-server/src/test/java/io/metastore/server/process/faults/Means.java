@@ -12,15 +12,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What faults take of the machine. */
+/** Machine capabilities that faults require. */
 enum Means {
     NONE,
     /** A disk for each member: {@link LoopDisk}. */
     DISKS,
-    /** A library loaded before all others: {@link Preload}. */
+    /** An LD_PRELOAD library: {@link Preload}. */
     PRELOAD;
 
-    /** The kinds of faults that can be injected here, but for those at failpoints. Tries what they need, as {@link #areThere} does. */
+    /** Returns the faults that this machine supports, except failpoint faults. Probes as {@link #areThere} does. */
     static Set<FaultKind> possible(Path directory) {
         Set<FaultKind> possible = EnumSet.allOf(FaultKind.class);
         possible.removeIf(FaultKind::isAtFailpoint);
@@ -32,7 +32,10 @@ enum Means {
         return possible;
     }
 
-    /** Tries it, in the directory. If not, says what is left out and why, or fails if METASTORE_REQUIRE_FAULTS=1. */
+    /**
+     * Probes the capability in the directory. If it is missing, prints what is skipped and why, or fails if
+     * METASTORE_REQUIRE_FAULTS=1.
+     */
     boolean areThere(Path directory) {
         Optional<String> reason = missing(directory);
         if (reason.isEmpty()) {

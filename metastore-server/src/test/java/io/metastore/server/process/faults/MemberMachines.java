@@ -11,14 +11,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What each member has of its own as far as the faults of a round need it: a disk, what it is told by the system, a trap. */
+/** The per-member resources that a round's faults need: a disk, an LD_PRELOAD library and a failpoint trap. */
 final class MemberMachines implements AutoCloseable {
 
     private final List<LoopDisk> disks = new ArrayList<>();
     private final List<Preload> preloads = new ArrayList<>();
     private final List<Trap> traps = new ArrayList<>();
 
-    /** Before the members are made: their data directories m1, m2 and so on may become disks. */
+    /** Must run before the members are created, because it may mount disks at their data directories (m1, m2, ...). */
     static MemberMachines make(Path directory, int members, List<FaultStep> schedule) {
         MemberMachines machines = new MemberMachines();
         try {
@@ -45,7 +45,7 @@ final class MemberMachines implements AutoCloseable {
         }
     }
 
-    /** Before the members are started. */
+    /** Configures the members to use these resources. Call it before they start. */
     void equip(ProcessCluster cluster) {
         for (int i = 0; i < preloads.size(); i++) {
             ProcessMember member = cluster.member(i);
@@ -72,7 +72,7 @@ final class MemberMachines implements AutoCloseable {
         return traps;
     }
 
-    /** When the members are gone. */
+    /** Releases the disks. Call it after the members have exited. */
     @Override
     public void close() {
         disks.forEach(LoopDisk::close);

@@ -29,19 +29,19 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Members with a defect, the faults that bring it out, and the rules of which one at least must be found broken.
+ * A mutant, the faults that expose it, and the rules of which it must violate at least one.
  *
- * @param snapshotCount entries from one snapshot of the state to the next
+ * @param snapshotCount the number of entries between snapshots
  */
 record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, int snapshotCount) {
 
     /** A defect that shows now and then only may need a second round. */
     private static final int MOST_ROUNDS = 5;
 
-    /** How long what must agree may take to do so: members that differ are waited for as long. */
+    /** The convergence timeout. A round with diverged members waits for all of it. */
     private static final Duration PATIENCE = Duration.ofSeconds(15);
 
-    /** Members live some seconds: the second compiler would take more time than it gives, and the first for most methods. */
+    /** Members run for only seconds, so the C2 compiler never pays off, and C1 only for a few methods. */
     private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5";
 
     private static final Set<Rule> LEASES =
@@ -53,7 +53,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     private static final int RARELY = 500;
     private static final int OFTEN = 50;
 
-    /** What came of a trial. */
+    /** The outcome of a trial. */
     record Result(int rounds, FaultReport report, long effects, double seconds) {
 
         Set<Rule> broken() {
@@ -136,7 +136,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
         return new MutantTrial(mutant, faults, EnumSet.of(first, others), RARELY);
     }
 
-    /** With so many snapshots that the log lacks what a member has missed that was away. */
+    /** Creates a trial with snapshots so frequent that a returning member's missing entries are truncated. */
     private static MutantTrial trialWithSnapshots(Mutant mutant, List<FaultKind> faults, Rule first, Rule... others) {
         return new MutantTrial(mutant, faults, EnumSet.of(first, others), OFTEN);
     }
@@ -156,7 +156,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
         return new Result(round, report, Effect.countedIn(effects), seconds);
     }
 
-    /** The same rounds with the server as it is. */
+    /** Runs the same rounds on the unmodified server. */
     List<Violation> runUnchanged(Program server, Path directory, long seed, int rounds) {
         FaultReport report = new FaultReport();
         for (int round = 0; round < rounds; round++) {

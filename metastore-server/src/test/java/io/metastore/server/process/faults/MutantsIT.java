@@ -23,18 +23,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What {@link FaultsIT} looks for, it finds: packaged members with one defect each are caught. In the build one, by chance; with
- * {@code -Dmutants=all} every one, and with {@code -Dmutants=EVENT_DROPPED,PUT_SKIPPED} those. With
- * {@code -Dmutants.unchanged=true} the server as it is runs the same seeds, and passes. {@code -Dmutants.seed=N} gives the
- * schedules of that seed again.
+ * The checks of {@link FaultsIT} catch packaged members with one injected defect. A normal build runs one random
+ * mutant, {@code -Dmutants=all} runs all, and {@code -Dmutants=EVENT_DROPPED,PUT_SKIPPED} the named ones. With {@code
+ * -Dmutants.unchanged=true}, the unmodified server runs the same seeds and must pass. {@code -Dmutants.seed=N}
+ * reproduces that seed's schedules.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("faults")
-// May take long, by which mutant it is. The thread that hands the classes out begins with the last.
+// Some mutants take long. The thread that distributes the test classes starts with the last one.
 @Order(Integer.MAX_VALUE)
 class MutantsIT {
 
-    /** Drawn once: a build that tries a failed test again must not get by with another. */
+    /** Chosen once, so that the retry of a failed test cannot pass with a different mutant. */
     private static final Mutant BY_CHANCE = Mutant.values()[new Random().nextInt(Mutant.values().length)];
 
     private static final List<String> ROWS = new ArrayList<>();

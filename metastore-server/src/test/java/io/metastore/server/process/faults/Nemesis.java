@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Does to the cluster what a schedule says, proves that it was done, mends it, and sees that the cluster serves again. */
+/** Injects each scheduled fault, verifies its effect, heals it and checks that the cluster serves again. */
 final class Nemesis {
 
     private final Scene scene;
@@ -48,7 +48,7 @@ final class Nemesis {
         this.directory = directory;
     }
 
-    /** What was broken that only shows while a fault lasts or right after it. */
+    /** Returns the violations that are visible only during or just after a fault. */
     List<Violation> violations() {
         return scene.violations();
     }
@@ -58,7 +58,7 @@ final class Nemesis {
         return kills.killed();
     }
 
-    /** Leaves the cluster whole. Answers by what the effect was seen. */
+    /** Injects and heals one fault. Returns the evidence that it took effect. */
     String run(FaultStep step) {
         try {
             return inject(step);
@@ -160,7 +160,7 @@ final class Nemesis {
         return "member %d stood at %s, %s".formatted(victim, step.failpoint().orElseThrow(), effect);
     }
 
-    /** This member, and as many more as a majority can do without. */
+    /** Returns a largest minority that includes the given member. */
     private Set<Integer> minority(int first) {
         int size = scene.everyone().size();
         return IntStream.range(0, (size - 1) / 2)

@@ -24,7 +24,7 @@ final class NetworkFaults {
         this.network = network;
     }
 
-    /** These members, cut off by these links, are no majority: they must not read, and the others must serve. */
+    /** Isolates a minority, which must serve no linearizable reads while the majority keeps serving. */
     String cutOff(FaultStep step, Set<Integer> victims, Collection<Link> links, int leader) {
         return healed(step, whileCut(step, links, () -> {
             List<String> seen = new ArrayList<>();
@@ -107,7 +107,7 @@ final class NetworkFaults {
         return healed(step, effect);
     }
 
-    /** Cuts, has something done meanwhile, and mends. Answers what was seen of the cut, and what that answers. */
+    /** Cuts the links, runs the action and restores them. Returns evidence of the cut plus the action's result. */
     String whileCut(FaultStep step, Collection<Link> links, Supplier<String> meanwhile) {
         network.set(links, step.reset() ? Link.State.CUT : Link.State.HELD, Duration.ZERO);
         Map<Link, Link.Counts> before = counts(links);

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * What Kubernetes does with its objects. They are listed page by page, every page at the revision of the first; then some are
- * created, updated and deleted, each on the condition that nobody has changed it since. All such clients share the objects.
+ * Imitates Kubernetes: lists objects in pages, all at the first page's revision, and then creates, updates and deletes
+ * some of them if they have not changed since. All such clients share the objects.
  */
 final class ObjectWorkload {
 
@@ -31,11 +31,11 @@ final class ObjectWorkload {
 
     private final Random random;
     private final int client;
-    /** When each object was changed last, as far as this client knows; those that it knows of no more are left out. */
+    /** The last known mod revision of each object that this client believes to exist. */
     private final Map<ByteString, Long> modified = new HashMap<>();
 
     private RangeRequest page;
-    /** So many before the next list; 0 while there are pages left to ask for. */
+    /** The changes remaining before the next list; 0 while pages remain. */
     private int changesLeft;
 
     ObjectWorkload(long seed, int client) {
@@ -55,7 +55,7 @@ final class ObjectWorkload {
         return change(id);
     }
 
-    /** To be told of each call that was answered or refused, before the next one is asked for. */
+    /** Must receive each successful or rejected call before the next request is generated. */
     void told(Call call) {
         if (call.response() instanceof RangeResponse listed) {
             follow((RangeRequest) call.request(), listed);
@@ -119,7 +119,7 @@ final class ObjectWorkload {
                 .addFailure(RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(key)));
         if (known > 0 && random.nextInt(3) == 0) {
-            // The marker tells whose deletion it was.
+            // The marker identifies the call that deleted the object.
             return txn.addSuccess(RequestOp.newBuilder()
                             .setRequestDeleteRange(
                                     DeleteRangeRequest.newBuilder().setKey(key)))

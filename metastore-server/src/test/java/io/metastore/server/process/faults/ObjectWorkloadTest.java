@@ -22,7 +22,7 @@ class ObjectWorkloadTest {
     private final ObjectWorkload objects = new ObjectWorkload(1, 0);
 
     @Test
-    void allPagesAreOfTheRevisionOfTheFirst() {
+    void allPagesUseRevisionOfFirstPage() {
         answer(objects.next("c0-0"), listed(5, true));
         RangeRequest second = (RangeRequest) objects.next("c0-1");
         answer(second, listed(9, true));
@@ -34,7 +34,7 @@ class ObjectWorkloadTest {
     }
 
     @Test
-    void objectsAreChangedOnlyAsTheyWereListed() {
+    void changesAreConditionalOnListedModRevision() {
         for (int i = 0; i < 200; i++) {
             Message next = objects.next("c0-" + i);
             if (next instanceof TxnRequest txn) {

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * How hard the clients of a cluster press. Clients that never rest take what CPU there is from the members that are being started, and
- * a round mostly waits for those. So those of a short round hurry when a fault begins, and go easy in between.
+ * Controls the clients' request rate. Unthrottled clients take CPU from starting members, which a round mostly waits
+ * for. In a short round, clients therefore run at full speed when a fault begins and slow down between faults.
  */
 final class Pace {
 
@@ -20,12 +20,12 @@ final class Pace {
     private volatile boolean suspended;
     private volatile long hurryUntilNanos = System.nanoTime();
 
-    /** @param eased false for clients that always hurry */
+    /** @param eased false if clients always run at full speed */
     Pace(boolean eased) {
         this.eased = eased;
     }
 
-    /** Called by a client between an answer and its next call. */
+    /** Called by a client between a response and its next call. */
     void keep() {
         Eventually.holds(Scene.WORK_BOUND, () -> !suspended);
         if (eased && System.nanoTime() - hurryUntilNanos > 0) {
@@ -33,7 +33,7 @@ final class Pace {
         }
     }
 
-    /** Returns when the clients hurry, which they go on doing for a moment. */
+    /** Briefly switches the clients to full speed, and returns once they have reached it. */
     void hurry() {
         if (eased) {
             hurryUntilNanos = System.nanoTime() + BEFORE_FAULT.plus(INTO_FAULT).toNanos();

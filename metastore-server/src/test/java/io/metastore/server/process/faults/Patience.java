@@ -6,12 +6,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Waits, one after the other, for things that happen side by side. Each has the whole bound while none has failed to come. The time
- * that is spent on one in vain the others have had too: they get what is left of one bound, and a little at least.
+ * A timeout shared by sequential waits for concurrent events. Each wait gets the full timeout until one fails. The
+ * other events have had that time too, so later waits get only the remainder of one timeout, but at least a short
+ * minimum.
  */
 final class Patience {
 
-    /** For a call or a new stream to be answered. */
+    /** The minimum wait: enough for a response to a call or a new stream. */
     static final Duration LITTLE = Duration.ofSeconds(2);
 
     private final Duration bound;
@@ -34,7 +35,7 @@ final class Patience {
         return suffices(time -> Eventually.holds(time, condition));
     }
 
-    /** Gives its time to a wait that says whether the thing came, and answers that. */
+    /** Runs the wait with its share of the timeout, and returns whether it succeeded. */
     boolean suffices(Predicate<Duration> wait) {
         boolean came = wait.test(disappointed ? left() : bound);
         disappointed |= !came;

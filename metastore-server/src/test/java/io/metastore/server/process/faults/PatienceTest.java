@@ -16,7 +16,7 @@ class PatienceTest {
     private final List<Duration> given = new ArrayList<>();
 
     @Test
-    void eachHasTheWholeBoundWhileAllCome() {
+    void eachWaitGetsFullTimeoutWhileAllSucceed() {
         waitFor(ofSeconds(29), true);
         waitFor(ofSeconds(29), true);
 
@@ -24,7 +24,7 @@ class PatienceTest {
     }
 
     @Test
-    void aBoundThatHasPassedInVainIsNotWaitedAgain() {
+    void expiredTimeoutIsNotWaitedForAgain() {
         waitFor(ofSeconds(30), false);
         waitFor(ofSeconds(1), true);
         waitFor(ofSeconds(2), false);
@@ -33,7 +33,7 @@ class PatienceTest {
     }
 
     @Test
-    void oneThatIsGivenUpEarlyLeavesTheOthersTheRest() {
+    void waitThatFailsEarlyLeavesRemainderToLaterWaits() {
         waitFor(ofSeconds(4), false);
         waitFor(ofSeconds(1), true);
 

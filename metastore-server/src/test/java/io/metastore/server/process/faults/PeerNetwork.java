@@ -17,8 +17,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
- * All links between members: a proxy stands before each member's peer listener, the members advertise the proxies. Members
- * are known by their number, in the order in which {@link #proxyOf} met them.
+ * All links between members. Each member advertises a proxy in front of its peer listener. Members are numbered in the
+ * order of the {@link #proxyOf} calls.
  */
 final class PeerNetwork implements AutoCloseable {
 
@@ -28,7 +28,7 @@ final class PeerNetwork implements AutoCloseable {
     private final List<PeerProxy> proxies = new ArrayList<>();
     private final Map<Long, Link> links = new HashMap<>();
 
-    /** Puts a proxy before the member, and answers its port. */
+    /** Starts a proxy in front of the member and returns its port. */
     synchronized int proxyOf(ProcessMember member) {
         BindException taken = null;
         for (int attempt = 0; attempt < BIND_ATTEMPTS; attempt++) {
@@ -38,8 +38,7 @@ final class PeerNetwork implements AutoCloseable {
                 members.add(member);
                 return port;
             } catch (BindException inUse) {
-                // By a process that another cluster begins at this moment: until its program runs, it has this one's
-                // sockets.
+                // A process just forked for another cluster holds this JVM's sockets until it calls exec.
                 taken = inUse;
             } catch (IOException e) {
                 throw new AssertionError("no proxy before " + member.memberName(), e);

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stands before the peer listener of one member. Each connection of another member is passed on, its two directions as the
- * two links between the members say. A thread accepts, and each direction of a connection has one.
+ * A proxy in front of one member's peer listener. It forwards each direction of a connection according to the state of
+ * the corresponding link. It uses one accept thread, and one thread per direction of each connection.
  */
 final class PeerProxy implements AutoCloseable {
 
@@ -38,7 +38,7 @@ final class PeerProxy implements AutoCloseable {
         daemon("accept", this::accept);
     }
 
-    /** Ends the connections whose calls or answers take one of these links. */
+    /** Resets the connections that use one of these links in either direction. */
     void reset(Collection<Link> cut) {
         connections.stream()
                 .filter(connection -> cut.contains(connection.there))
@@ -96,7 +96,7 @@ final class PeerProxy implements AutoCloseable {
             Connection connection = new Connection(
                     caller, listener, network.link(who.getAsInt(), member), network.link(member, who.getAsInt()));
             connections.add(connection);
-            if (shut) { // looked at after it was added: else it could slip past shut()
+            if (shut) { // checked after the add, to avoid a race with shut()
                 refused.incrementAndGet();
                 connection.end();
                 return;
@@ -108,13 +108,13 @@ final class PeerProxy implements AutoCloseable {
         }
     }
 
-    /** As a reset, not as an orderly end. */
+    /** Closes the socket with a TCP reset. */
     private static void abort(Socket socket) {
         try {
             socket.setSoLinger(true, 0);
             socket.close();
         } catch (IOException closedAlready) {
-            // as wanted
+            // The socket is already closed.
         }
     }
 
@@ -124,7 +124,7 @@ final class PeerProxy implements AutoCloseable {
         thread.start();
     }
 
-    /** Between a caller and the listener; {@code there} is the link that the calls take, {@code back} that of the answers. */
+    /** A proxied connection. Requests use the link {@code there}, and responses use {@code back}. */
     private final class Connection {
 
         private final Socket caller;

@@ -19,9 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The faults that one process has of its own: the wall clock that it reads, the syncs that fail. A library in C, between the
- * process and the system's, looks at a mapped file where these are set, and counts there what it did. Timers run by another
- * clock and are left alone.
+ * Injects wall-clock shifts and fsync failures into one process. An LD_PRELOAD library written in C reads the settings
+ * from a memory-mapped file and counts its effects there. Timers use another clock and are unaffected.
  */
 final class Preload {
 
@@ -51,7 +50,7 @@ final class Preload {
         mapped.order(ByteOrder.nativeOrder());
     }
 
-    /** What this machine lacks for it; empty if nothing. */
+    /** Returns the missing prerequisite, if any. */
     static Optional<String> missing() {
         return compiler().isPresent() ? Optional.empty() : Optional.of("no C compiler is installed");
     }
@@ -88,12 +87,12 @@ final class Preload {
         }
     }
 
-    /** For one member, whose control file this is. */
+    /** Creates the preload for one member with its own control file. */
     static Preload of(Path library, Path control) {
         return new Preload(library, control);
     }
 
-    /** The program with the library before all others. */
+    /** Returns the program with the library in LD_PRELOAD. */
     Program in(Program program) {
         return program.withEnvironment("LD_PRELOAD", library.toString()).withEnvironment(VARIABLE, control.toString());
     }

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** What the system tells one process wrongly: that a sync failed, what time it is. */
+/** Faults in one process's system calls: failed fsyncs and wrong wall-clock times. */
 final class ProcessFaults {
 
     private static final String EIO = "Input/output error";
@@ -20,7 +20,7 @@ final class ProcessFaults {
         this.preloads = preloads;
     }
 
-    /** The next sync would be answered with success, but what the failed one was to bring to the device is lost. */
+    /** Fails one fsync. The next one would succeed, although the data of the failed one is lost. */
     String failSync(FaultStep step, int victim, String files) {
         Preload preload = preloads.get(victim);
         long before = preload.failedSyncs();

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class RegisterWorkload {
 
-    /** What the keys of registers begin with, and nothing else does. */
+    /** The key prefix reserved for registers. */
     static final String PREFIX = "r/";
 
     private static final int REGISTERS = 3;

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Everything that one member tells, from the first revision on. When the stream breaks another is opened behind the last event
- * that came; each stream is a record of its own.
+ * Watches all of one member's events from the first revision. If the stream breaks, a new one resumes after the last
+ * event received. Each stream is recorded separately.
  */
 final class ResumingWatch {
 
@@ -26,7 +26,7 @@ final class ResumingWatch {
     private final List<RecordedWatch> streams = new ArrayList<>();
     private RecordedWatch current;
 
-    /** @param withPrevious whether it is also told what each key was before */
+    /** @param withPrevious whether to request {@code prev_kv} */
     ResumingWatch(ManagedChannel channel, boolean withPrevious) {
         this.channel = channel;
         this.withPrevious = withPrevious;
@@ -38,19 +38,19 @@ final class ResumingWatch {
         return streams.stream().mapToLong(RecordedWatch::lastRevision).reduce(FIRST_REVISION - 1, Math::max);
     }
 
-    /** The newest revision not above this one that deleted something; 0 if the last stream told of none. */
+    /** Returns the newest delete revision up to {@code atMost} on the current stream, or 0 if there is none. */
     synchronized long lastDeletion(long atMost) {
         return current.lastDeletion(atMost);
     }
 
-    /** To be called now and then. */
+    /** Reopens the stream if it has closed. Call it periodically. */
     synchronized void resume() {
         if (current.ended()) {
             current = open(lastRevision() + 1);
         }
     }
 
-    /** Told while events come, progress must lie between them. */
+    /** Requests a progress notification, which must be correctly ordered among concurrent events. */
     synchronized void requestProgress() {
         current.requestProgress();
     }
@@ -61,14 +61,14 @@ final class ResumingWatch {
         return current.reaches(revision, bound);
     }
 
-    /** What the streams were told; the last must have reached this revision. */
+    /** Returns each stream's record. The last stream must have reached the given revision. */
     synchronized List<WatchRecord> records(long mustReach) {
         return streams.stream()
                 .map(stream -> stream.record(stream == current ? mustReach : 0))
                 .toList();
     }
 
-    /** When each revision was told first, in nanoTime. */
+    /** Returns the nanoTime at which each revision first arrived. */
     synchronized Map<Long, Long> arrivals() {
         Map<Long, Long> arrivals = new HashMap<>();
         for (RecordedWatch stream : streams) {

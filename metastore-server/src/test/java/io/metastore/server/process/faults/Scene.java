@@ -20,15 +20,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The cluster and its clients, as faults meet them; sees that those serve who should, while a fault lasts and after it. */
+/** The cluster and clients that faults act on. Checks that the expected members serve during and after a fault. */
 final class Scene {
 
     static final Duration EFFECT_BOUND = Duration.ofSeconds(20);
-    /** For what a member does only after so many writes, such as a snapshot; on a busy machine they take their time. */
+    /** The timeout for events that need many writes, such as a snapshot, on a busy machine. */
     static final Duration WORK_BOUND = Duration.ofSeconds(60);
 
     private static final Duration SERVING_BOUND = Duration.ofSeconds(30);
-    /** The longest that a member waits for its leader, by default. */
+    /** The maximum election timeout with the default settings. */
     private static final Duration ELECTION = Duration.ofSeconds(2);
 
     private final ProcessCluster cluster;
@@ -99,7 +99,7 @@ final class Scene {
         return "another leader";
     }
 
-    /** Answers the first of these that says it leads. */
+    /** Returns the first of these members to report itself as leader. */
     int awaitLeaderAmong(FaultStep step, Set<Integer> members) {
         return awaitLeaderAmong(step, members, EFFECT_BOUND);
     }
@@ -113,7 +113,7 @@ final class Scene {
         return found[0];
     }
 
-    /** The fault goes on for its time, and until those whom it leaves alone have acknowledged writes. */
+    /** Waits for the fault's duration, and until the unaffected members have acknowledged writes. */
     void last(FaultStep step, Collection<Integer> victims) {
         long end = System.nanoTime() + step.lasting().toNanos();
         if (step.kind().leavesMajority()) {
@@ -122,10 +122,9 @@ final class Scene {
         Eventually.holds(step.lasting(), () -> System.nanoTime() - end > 0);
     }
 
-    /** As {@link #last}, where it is open which members serve. Answers those that have acknowledged writes at its end. */
+    /** Like {@link #last}, but any majority may serve. Returns the members that acknowledge writes at the end. */
     List<Integer> lastWithAnyMajority(FaultStep step) {
-        // Until then a write may be acknowledged that was agreed on before, and those who miss the leader have not yet
-        // stood up.
+        // Before this time, an acknowledged write may predate the fault, and elections may not have started yet.
         LockSupport.parkNanos(step.lasting().plus(ELECTION).toNanos());
         Map<Integer, Long> before = acknowledgedWrites(everyone());
         Supplier<List<Integer>> serving = () -> everyone().stream()
@@ -143,7 +142,7 @@ final class Scene {
         awaitAllServe(step, () -> {});
     }
 
-    /** Does this again and again meanwhile. */
+    /** Waits until all members serve, running the action repeatedly meanwhile. */
     void awaitAllServe(FaultStep step, Runnable meanwhile) {
         awaitWrites(step, everyone(), Rule.SERVES_AFTER_HEALING, meanwhile);
     }

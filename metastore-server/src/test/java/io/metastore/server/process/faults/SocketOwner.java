@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Whose a connection on loopback is: the kernel's table of sockets knows its number, and the process that holds it shows it
- * among its open files. So a proxy learns which member called, whatever that member speaks.
+ * Finds the process that owns a loopback connection by matching the inode in the kernel's socket table with open file
+ * descriptors. A proxy can thus identify the calling member regardless of protocol.
  */
 final class SocketOwner {
 
@@ -57,7 +57,7 @@ final class SocketOwner {
                 }
             }
         } catch (IOException gone) {
-            // The process has ended.
+            // The process has exited.
         }
         return false;
     }

@@ -18,8 +18,8 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.TableProperties;
 
 /**
- * Where in the files of the state bits count: in the manifest, and in the blocks of the tables that hold what clients are told. The
- * state has no log of RocksDB's own. What else is in a table (names of options, statistics) is not read for any answer.
+ * Finds the bytes of the state files in which corruption matters: the manifest and the SST blocks with client data. The
+ * state uses no RocksDB WAL. No response depends on the rest of an SST file (option names, statistics).
  */
 final class StateBits {
 
@@ -44,14 +44,14 @@ final class StateBits {
                     ranges.add(new Range(file, 0, properties.getDataSize()));
                 }
             } catch (RocksDBException unfinished) {
-                // It was being written when the member was killed, and is part of no state. A damaged one the member
-                // would notice.
+                // The kill interrupted this table, so it is not part of the state. The member would detect a corrupt
+                // live table.
             }
         }
         return ranges;
     }
 
-    /** The manifest that counts. */
+    /** Returns the current manifest. */
     static List<Range> manifest(Path state) {
         try {
             Path file = state.resolve(Files.readString(state.resolve("CURRENT")).strip());

@@ -5,11 +5,11 @@ import io.metastore.api.rpc.RangeRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of one client, which makes its calls one after the other. A call that changes anything carries {@code id} in
- * each value that it puts, so that its effect can be found again whatever became of the answer.
+ * One call of a sequential client. A mutating call includes {@code id} in every value that it puts, so that its effect
+ * can be traced even without a response.
  *
- * @param member the number of the member that was called, the same after its restarts
- * @param returnedNanos when the answer was there; without meaning for {@link Outcome#UNKNOWN}
+ * @param member the index of the called member, stable across restarts
+ * @param returnedNanos when the response arrived; meaningless for {@link Outcome#UNKNOWN}
  */
 public record Call(
         String id,
@@ -22,11 +22,11 @@ public record Call(
         @Nullable Message response) {
 
     public enum Outcome {
-        /** Answered. */
+        /** The call succeeded. */
         OK,
-        /** Refused with an error that says: not done. */
+        /** The call was rejected with an error that proves it had no effect. */
         FAILED,
-        /** No answer, or an error that does not say. It may have happened, and may yet. */
+        /** There was no response, or an inconclusive error. The call may have been applied, or may still be. */
         UNKNOWN,
     }
 

@@ -14,17 +14,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Did leases end as they should: none before its time was over or its revocation asked for, nothing attached to one that had
- * ended, and nothing left of any? That all its keys go at once is how the end of a lease is recognized in the log at all.
+ * Checks that no lease ends before its TTL or revocation request, no key is attached to an ended lease, and no key
+ * outlives its lease. The end of a lease is recognized as a revision that deletes all its keys at once.
  */
 public final class LeaseChecker {
 
     private LeaseChecker() {}
 
     /**
-     * Checks these leases, all of which are over where the log ends.
+     * Checks leases that must all have expired or been revoked by the end of the log.
      *
-     * @param arrivals when the first watcher was told of a revision, in nanoTime
+     * @param arrivals the nanoTime at which each revision first reached a watcher
      */
     public static List<Violation> check(Collection<LeaseUse> leases, EventLog log, Map<Long, Long> arrivals) {
         List<Violation> violations = new ArrayList<>();
@@ -53,7 +53,7 @@ public final class LeaseChecker {
         return violations;
     }
 
-    /** A lease that left all its keys did not end in the log. */
+    /** Finds keys that outlived their lease, whose end is then missing from the log. */
     private static void checkNothingIsLeft(
             Collection<LeaseUse> leases, EventLog log, Set<Long> ended, List<Violation> violations) {
         Set<Long> others = new HashSet<>();
@@ -90,7 +90,7 @@ public final class LeaseChecker {
         }
     }
 
-    /** The revisions that delete exactly the keys of one lease, and which. */
+    /** Maps each revision that deletes exactly one lease's keys to that lease. */
     static Map<Long, Long> endsOf(EventLog log) {
         Map<ByteString, Long> leaseOf = new HashMap<>();
         Map<Long, Set<ByteString>> keysOf = new HashMap<>();

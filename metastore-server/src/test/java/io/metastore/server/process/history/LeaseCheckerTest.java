@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two keys of a lease of two seconds, granted at 0 and kept alive at 1 s; they go at revision 4. */
+/** Uses a 2 s lease, granted at 0 s and renewed at 1 s, whose two keys are deleted at revision 4. */
 @Timeout(60)
 class LeaseCheckerTest {
 
@@ -34,7 +34,7 @@ class LeaseCheckerTest {
     }
 
     @Test
-    void aLeaseThatEndsInTimeIsNotAccused() {
+    void acceptsLeaseThatExpiresOnTime() {
         delete("a", 4);
         delete("b", 4);
 
@@ -44,7 +44,7 @@ class LeaseCheckerTest {
     }
 
     @Test
-    void anEarlyEndIsFound() {
+    void detectsEarlyExpiry() {
         delete("a", 4);
         delete("b", 4);
 
@@ -67,7 +67,7 @@ class LeaseCheckerTest {
     }
 
     @Test
-    void keysThatDoNotGoTogetherAreFound() {
+    void detectsNonAtomicDeletionOfLeaseKeys() {
         delete("a", 4);
         delete("b", 5);
 
@@ -77,7 +77,7 @@ class LeaseCheckerTest {
     }
 
     @Test
-    void theEndOfALeaseThatMustNotEndIsFound() {
+    void detectsExpiryOfPermanentLease() {
         delete("a", 4);
         delete("b", 4);
 
@@ -87,7 +87,7 @@ class LeaseCheckerTest {
     }
 
     @Test
-    void aGhostIsFound() {
+    void detectsKeyAttachedToExpiredLease() {
         delete("a", 4);
         delete("b", 4);
         put("a", 5);

@@ -5,9 +5,9 @@ import java.util.List;
 /**
  * One lease as its client saw it.
  *
- * @param ttlSeconds as granted
- * @param confirmedNanos when the grant and the keep-alives were sent that were answered with time left
- * @param revokedNanos when its revocation was asked for, {@link Long#MAX_VALUE} if never
+ * @param ttlSeconds the granted TTL
+ * @param confirmedNanos the send times of the grant and of the keep-alives that returned a positive TTL
+ * @param revokedNanos when revocation was requested, or {@link Long#MAX_VALUE} if never
  */
 public record LeaseUse(long id, long ttlSeconds, List<Long> confirmedNanos, long revokedNanos) {
 

@@ -14,12 +14,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Is there an order of these calls on one register that agrees with real time and explains each answer? Wing and Gong's search
- * ("Testing and verifying concurrent objects", 1993) with Lowe's memory of what was tried ("Testing for linearizability",
- * 2017). It looks at no revision, so a server whose revisions lie does not mislead it.
+ * Searches for an order of the calls on one register that respects real time and explains every response. Uses Wing and
+ * Gong's search ("Testing and verifying concurrent objects", 1993) with Lowe's memoization ("Testing for
+ * linearizability", 2017). It ignores revisions, so wrong revisions cannot mislead it.
  *
- * <p>A call that was not answered may have happened at any time since it began, or not at all. The search is exponential at
- * worst: it gives up after a time or a number of configurations, and says so.
+ * <p>A call without a response may take effect at any time after its invocation, or never. The search is exponential in
+ * the worst case, so it reports an undecided result at a time or configuration limit.
  */
 final class LinearizabilityChecker {
 
@@ -31,15 +31,15 @@ final class LinearizabilityChecker {
     enum Verdict {
         LINEARIZABLE,
         NOT_LINEARIZABLE,
-        /** The bound came first. */
+        /** The search reached its limit. */
         UNDECIDED,
     }
 
-    /** A point in time at which a call began or was answered, in a list of those not yet placed in the order. */
+    /** An invocation or response in the list of calls that are not yet linearized. */
     private static final class Entry {
         private final int number;
         private final Call call;
-        /** Where it was answered; null for an answer itself, and for a call that was not answered. */
+        /** The matching response entry; null for a response, and for a call without one. */
         private final @Nullable Entry answer;
 
         private final boolean isAnswer;
@@ -74,7 +74,7 @@ final class LinearizabilityChecker {
         this.head = entries(calls);
     }
 
-    /** The calls are answered, or of unknown outcome; each concerns this key alone. */
+    /** Checks calls that each access only this key, and either succeeded or have an unknown outcome. */
     static Verdict check(ByteString key, List<Call> calls, Duration bound) {
         return new LinearizabilityChecker(key, calls).search(System.nanoTime() + bound.toNanos());
     }
@@ -90,7 +90,7 @@ final class LinearizabilityChecker {
                 unansweredYet++;
             }
         }
-        // At one instant calls come before answers: then they overlap, which forbids less.
+        // At equal times, invocations sort before responses. The calls then overlap, which is more permissive.
         entries.sort(Comparator.comparingLong(Entry::nanos).thenComparing(entry -> entry.isAnswer));
         Entry first = new Entry(-1, calls.get(0), false, null);
         Entry last = first;
@@ -114,7 +114,7 @@ final class LinearizabilityChecker {
                 throw new IllegalStateException("an answer is left, and not found");
             }
             if (entry.isAnswer) {
-                // It must be placed before anything that comes later: what was chosen before was wrong.
+                // This call must be linearized before any later one, so backtrack.
                 if (choices.isEmpty()) {
                     return Verdict.NOT_LINEARIZABLE;
                 }
@@ -168,7 +168,7 @@ final class LinearizabilityChecker {
         }
     }
 
-    /** Entries are put back in the reverse order of their going, so the neighbours are those it had. */
+    /** Entries are relinked in reverse order of removal, so their neighbours are unchanged. */
     private static void relink(Entry entry) {
         entry.before.next = entry;
         if (entry.next != null) {

@@ -21,10 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * One thing that a register did wrong is always found, what a sound one answers never accused. A search that is given up counts
- * as a failure of both.
- */
+/** The checker detects every single fault and accepts every correct history. An undecided search fails both tests. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class LinearizabilityCheckerTest {
 
@@ -37,8 +34,8 @@ class LinearizabilityCheckerTest {
     private static final int CALLS_OF_A_SHORT_HISTORY = 8;
 
     /**
-     * What goes wrong once, among calls that overlap. It happens where it must be seen: what was there before and what is there
-     * afterwards is read while nothing else goes on, and no call is left unanswered that might explain it.
+     * A single fault among overlapping calls. It is always observable: the register is read in isolation before and
+     * after it, and no call with an unknown outcome can explain it.
      */
     private enum Fault {
         LOSES_A_WRITE {
@@ -122,7 +119,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void aSoundRegisterIsNotAccused() {
+    void acceptsCorrectRegister() {
         for (long seed = 0; seed < HISTORIES; seed++) {
             SimulatedRegister register = new SimulatedRegister(seed, CLIENTS);
             register.overlap(2 * CALLS);
@@ -147,7 +144,7 @@ class LinearizabilityCheckerTest {
         }
     }
 
-    /** Short histories, in which two answers are exchanged: some remain linearizable, which each order tried in turn tells. */
+    /** Swaps two responses in short histories. A brute-force search determines which remain linearizable. */
     @Test
     void agreesWithTryingAllOrders() {
         int linearizable = 0;
@@ -167,7 +164,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void whatWasNotAnsweredMayHappenLater() {
+    void callWithoutResponseMayTakeEffectLater() {
         Call lost = new Call("1-1", 1, 0, put("1-1.0"), 1, 2, Outcome.UNKNOWN, null);
 
         assertThat(check(List.of(lost, read(3, 4, null), read(5, 6, "1-1.0")))).isEqualTo(Verdict.LINEARIZABLE);
@@ -193,7 +190,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void givesUpWhereTheSearchHasNoEnd() {
+    void reportsUndecidedAtSearchLimit() {
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             calls.add(new Call("1-" + i, 1, 0, put("1-" + i + ".0"), 1, 2, Outcome.UNKNOWN, null));
@@ -220,7 +217,7 @@ class LinearizabilityCheckerTest {
         }
     }
 
-    /** Is there an order of the calls from this state on that explains each answer? Looks at all of them. */
+    /** Tries every order of the calls from this state, and returns whether one explains all responses. */
     private static boolean hasOrder(List<Call> calls, Register state) {
         if (calls.stream().allMatch(call -> call.response() == null)) {
             return true;
@@ -247,7 +244,7 @@ class LinearizabilityCheckerTest {
                 .build();
     }
 
-    /** Of version 1, or of nothing. */
+    /** Returns a read that saw the value at version 1, or no key if the value is null. */
     private static Call read(long invoked, long returned, @Nullable String value) {
         RangeRequest request = RangeRequest.newBuilder().setKey(KEY).build();
         ModelStore store = new ModelStore();

@@ -19,7 +19,7 @@ public final class ModelHash {
 
     private ModelHash() {}
 
-    /** Of the newest revision, with the compact revision, -1 if never compacted. */
+    /** Returns the hash at the newest revision. The compact revision is -1 if the store was never compacted. */
     public static int of(EventLog log, long compactRevision) {
         Set<Event> alive = newestAlive(log, Long.MAX_VALUE);
         Set<Event> keep = keepsAny(log, alive) ? alive : newestAlive(log, compactRevision);

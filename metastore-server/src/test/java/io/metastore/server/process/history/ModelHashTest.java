@@ -17,7 +17,7 @@ class ModelHashTest {
     private final EventLog log = new EventLog();
 
     @Test
-    void isWhatEtcdReports() {
+    void modelHashMatchesEtcd() {
         assertThat(hash(-1)).isEqualTo(1084519789L);
         put("foo", "bar");
         assertThat(hash(-1)).isEqualTo(3305255506L);

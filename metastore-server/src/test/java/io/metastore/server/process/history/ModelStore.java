@@ -25,20 +25,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key space as etcd describes it, in the plainest way: one sorted map, one request at a time. Knows the requests that
- * the workloads make, and refuses others. Headers of its answers hold the revision alone.
+ * A minimal model of etcd's key space: one sorted map, one request at a time. It supports only the workloads' requests
+ * and rejects others. Response headers contain only the revision.
  */
 public final class ModelStore {
 
     private static final ByteString TO_LAST_KEY = ByteString.copyFrom(new byte[] {0});
 
     private final TreeMap<ByteString, KeyValue> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-    /** The keys that the request being executed has changed, as they were; one without a key was not there. */
+    /** The previous state of each key that the current request changed. An entry without a key means absent. */
     private final Map<ByteString, KeyValue> before = new HashMap<>();
 
     private long revision = 1;
 
-    /** What a request answers, and the events that it causes. */
+    /** The response and events of a request. */
     record Effect(Message response, List<Event> events) {}
 
     public long revision() {
@@ -61,7 +61,7 @@ public final class ModelStore {
         return new Effect(response, events);
     }
 
-    /** What the request would do; the store stays as it is. */
+    /** Returns the request's effect without changing the store. */
     Effect tryOut(Message request) {
         long revisionBefore = revision;
         List<Event> events = new ArrayList<>();
@@ -78,7 +78,7 @@ public final class ModelStore {
         return new Effect(response, events);
     }
 
-    /** Follows what happened, whatever it was. */
+    /** Applies the events without validating them. */
     void follow(List<Event> events) {
         for (Event event : events) {
             if (event.getType() == Event.EventType.PUT) {

@@ -27,8 +27,8 @@ record Register(ByteString value, long version) {
     static final Register ABSENT = new Register(ByteString.EMPTY, 0);
 
     /**
-     * What the register becomes by a call that concerns the key alone; empty if the call cannot have been answered so by a
-     * register in this state. Without an answer anything is possible.
+     * Returns the state after a single-key call, or empty if this state cannot produce the response. A call without a
+     * response is always possible.
      */
     Optional<Register> after(ByteString key, Message request, @Nullable Message response) {
         if (request instanceof PutRequest put) {

@@ -22,16 +22,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The calls on keys that were used as registers, key by key, each history searched for a linearization. What became of a
- * change that was not answered is taken from the event log: there it happened, or it never did.
+ * The result of checking each register key's calls for linearizability. The event log decides whether a write without a
+ * response took effect.
  *
- * @param searched how many histories
- * @param undecided how many of them were given up
- * @param calls how many calls are in them
+ * @param searched the number of histories
+ * @param undecided the number of searches that reached their limit
+ * @param calls the total number of calls
  */
 public record RegisterHistories(int searched, int undecided, int calls, List<Violation> violations) {
 
-    /** One search in so many may be given up; more, and the run has not shown what it should. */
+    /** At most one in this many searches may be undecided, or the run is inconclusive. */
     private static final int DECIDED_OF_ONE_UNDECIDED = 100;
 
     public static RegisterHistories check(List<Call> calls, EventLog log, String prefix, Duration boundOfOne) {

@@ -22,7 +22,7 @@ class RegisterHistoriesTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("r/0");
 
     @Test
-    void anUnansweredWriteCountsIfItIsInTheLog() {
+    void writeWithoutResponseCountsIfInEventLog() {
         Call lost = new Call("1-1", 1, 0, put("1-1.0"), 1, 2, Outcome.UNKNOWN, null);
         EventLog log = new EventLog();
         log.add(Event.newBuilder()
@@ -42,7 +42,7 @@ class RegisterHistoriesTest {
     }
 
     @Test
-    void searchesThatAreGivenUpTooOftenFailTheRun() {
+    void tooManyUndecidedSearchesFailTheRun() {
         List<Call> calls = new ArrayList<>();
         EventLog log = new EventLog();
         for (int i = 0; i < 40; i++) {

@@ -19,11 +19,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Are these calls strictly serializable, and is nothing lost, repeated or invented? Complete for that question, in
- * O(n log n), because the revision in each answer gives the order: it remains to see that each answer is true at its place
- * in the order, and that the order agrees with real time.
+ * Checks that calls are strictly serializable and that no write is lost, duplicated or invented. The check is complete
+ * and takes O(n log n), because response revisions give the order. It only has to verify that each response is correct
+ * at its position and that the order respects real time.
  *
- * <p>Values put by a call are its id, a dot, and anything.
+ * <p>Each value that a call puts starts with the call ID and a dot.
  */
 public final class RevisionChecker {
 
@@ -33,7 +33,7 @@ public final class RevisionChecker {
     private final Map<String, Call> byId = new HashMap<>();
     private final Map<String, Long> revisionOf = new HashMap<>();
 
-    /** The revisions at which a lease ended that may. */
+    /** The revisions at which a non-permanent lease expired or was revoked. */
     private final Set<Long> leaseEnds = new HashSet<>();
 
     private RevisionChecker(List<Call> calls, EventLog log, Set<Long> mortalLeases) {
@@ -51,7 +51,7 @@ public final class RevisionChecker {
         return check(calls, log, Set.of());
     }
 
-    /** The same where leases may end, which deletes keys without a call. */
+    /** Checks a history in which the given leases may expire, deleting keys without a call. */
     public static List<Violation> check(List<Call> calls, EventLog log, Set<Long> mortalLeases) {
         RevisionChecker checker = new RevisionChecker(calls, log, mortalLeases);
         checker.checkGaps();
@@ -122,7 +122,7 @@ public final class RevisionChecker {
         }
     }
 
-    /** An acknowledged change is in the log; whether what it says of itself is true, {@link #checkAnswers} sees. */
+    /** Checks that every acknowledged write is in the log. {@link #checkAnswers} checks its response. */
     private void checkAcknowledged() {
         for (Call call : calls) {
             if (call.response() == null) {
@@ -138,7 +138,7 @@ public final class RevisionChecker {
         }
     }
 
-    /** Replays the log; each change must be what its call asked for, and each answer true at its revision. */
+    /** Replays the log. Each change must match its request, and each response must be correct at its revision. */
     private void checkAnswers() {
         Map<Long, List<Call>> answeredAt = new TreeMap<>();
         for (Call call : calls) {
@@ -181,7 +181,7 @@ public final class RevisionChecker {
         }
     }
 
-    /** Of a call that is not in the log: a read, or a txn that changed nothing. Or a change that was lost. */
+    /** Checks a call that is not in the log: a read, a no-op txn or a lost write. */
     private void checkAnswer(ModelStore at, Call call) {
         ModelStore.Effect effect = at.tryOut(call.request());
         if (!effect.events().isEmpty()) {
@@ -200,7 +200,7 @@ public final class RevisionChecker {
         }
     }
 
-    /** The revision that an answer is about: that of its header, which is the newest, unless the call asked for an older one. */
+    /** Returns the revision that a call read: the requested one if set, otherwise the header's. */
     private static long revisionRead(Call call) {
         return call.request() instanceof RangeRequest range && range.getRevision() > 0
                 ? range.getRevision()
@@ -208,8 +208,8 @@ public final class RevisionChecker {
     }
 
     /**
-     * What was answered before a call began comes before it, and what began after a call was answered is not in the answer:
-     * with the truth of each answer at its revision, necessary and sufficient.
+     * Checks that a call is ordered after all calls that completed before it began, and sees none that began after it
+     * completed. Given correct responses at each revision, this is necessary and sufficient.
      */
     private void checkRealTime() {
         List<Call> answered = calls.stream()

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The checker bites: a history that is broken in one place is always found, a sound one never accused. */
+/** The checker detects every history with a single defect and accepts every correct one. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RevisionCheckerTest {
 
@@ -291,7 +291,7 @@ class RevisionCheckerTest {
     private record Broken(List<Call> calls, EventLog log) {}
 
     @Test
-    void soundHistoriesAreNotAccused() {
+    void acceptsCorrectHistories() {
         for (long seed = 0; seed < HISTORIES; seed++) {
             SimulatedHistory history = new SimulatedHistory(seed, CALLS);
 
@@ -321,7 +321,7 @@ class RevisionCheckerTest {
     }
 
     @Test
-    void aReadOfThePastIsComparedWithThePast() {
+    void historicalReadIsCheckedAtItsRevision() {
         SimulatedHistory history = new SimulatedHistory(7, CALLS);
         long newest = history.log().lastRevision();
         RangeRequest request = RangeRequest.newBuilder()

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** A history that a correct server could have left, made up from a seed: some clients, some of their answers lost. */
+/** A correct history generated from a seed, with several clients and some lost responses. */
 final class SimulatedHistory {
 
     static final int STEP_NANOS = 100;
@@ -89,7 +89,7 @@ final class SimulatedHistory {
         String id = client + "-" + calls.size();
         Message request = request(id);
         if (random.nextInt(12) == 0) {
-            // No answer: done or not.
+            // No response: the request may or may not be applied.
             if (random.nextBoolean()) {
                 record(model.execute(request).events());
             }

@@ -17,8 +17,8 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
- * A history of one register, made up from a seed. The register is sound; a test that wants a broken one says itself what the
- * store does with a call. Headers are right in all answers, and nobody looks at them.
+ * A correct history of one register, generated from a seed. A test injects a fault by supplying its own execution of a
+ * call. Response headers are correct but are not checked.
  */
 final class SimulatedRegister {
 
@@ -47,19 +47,19 @@ final class SimulatedRegister {
         return now.keys().containsKey(KEY) ? now.keys().get(KEY).getVersion() : 0;
     }
 
-    /** As it was at any earlier time. */
+    /** Returns a random earlier state of the store. */
     ModelStore anyPast() {
         return past.get(random.nextInt(past.size()));
     }
 
-    /** Calls that overlap. Some are not answered, of which nobody can say any more whether and when they happened. */
+    /** Adds overlapping calls. Some get no response, and whether or when they took effect is unknown. */
     void overlap(int number) {
         overlap(number, false);
     }
 
     /**
-     * The same, but of the calls that are not answered it can be said: they are puts, and each is read before the next call
-     * begins. So they explain nothing that is seen later.
+     * Adds overlapping calls with known outcomes. Calls without a response are puts that are read before the next call
+     * begins, so they cannot explain a later observation.
      */
     void overlapWithoutDoubts(int number) {
         overlap(number, true);
@@ -84,12 +84,12 @@ final class SimulatedRegister {
         }
     }
 
-    /** One call that begins when all others are answered, and is answered before another begins. */
+    /** Adds a call that overlaps no other. */
     void alone(Message request) {
         alone(request, store -> store.execute(request).response());
     }
 
-    /** The same where the store does what it should not. */
+    /** Adds a non-overlapping call with a faulty execution. */
     void alone(Message request, Function<ModelStore, Message> execution) {
         long invoked = Math.max(time, LongStream.of(freeFrom).max().orElse(0)) + 1;
         record(0, request, invoked, invoked + 1, false, execution);
@@ -141,7 +141,7 @@ final class SimulatedRegister {
         return RangeRequest.newBuilder().setKey(KEY).build();
     }
 
-    /** Of a value that no other call of the history puts. */
+    /** Returns a put whose value is unique in the history. */
     PutRequest put() {
         return PutRequest.newBuilder()
                 .setKey(KEY)

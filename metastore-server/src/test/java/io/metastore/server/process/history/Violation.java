@@ -1,6 +1,6 @@
 package io.metastore.server.process.history;
 
-/** A promise that a history breaks, and where. */
+/** A guarantee that a history violates, with details. */
 public record Violation(Rule rule, String detail) {
 
     public enum Rule {

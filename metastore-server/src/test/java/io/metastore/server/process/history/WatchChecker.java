@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Did a watch tell exactly the events that it asked for: in order, once, whole revisions, none missing, none before its time? */
+/** Checks that a watch received exactly the requested events: in order, once, in whole revisions and none early. */
 public final class WatchChecker {
 
     private static final ByteString TO_LAST_KEY = ByteString.copyFrom(new byte[] {0});
@@ -20,7 +20,7 @@ public final class WatchChecker {
     private final WatchRecord watch;
     private final EventLog log;
     private final List<Violation> violations = new ArrayList<>();
-    /** The newest revision up to which the watch was told that it knows everything. */
+    /** The newest revision up to which the server has declared the watch complete. */
     private long bookmark;
 
     private WatchChecker(WatchRecord watch, EventLog log) {
@@ -70,7 +70,9 @@ public final class WatchChecker {
         }
     }
 
-    /** What came is what the log has, from the start to the last that came, had to come or was said to have come. */
+    /**
+     * Compares the received events with the log, up to the last revision received, required or reported as progress.
+     */
     private void checkEvents() {
         List<Event> told = watch.responses().stream()
                 .flatMap(response -> response.getEventsList().stream())
@@ -94,7 +96,7 @@ public final class WatchChecker {
     }
 
     private List<Event> expected(long until) {
-        // What came before the start counts for previous values alone.
+        // Events before the start revision matter only for previous values.
         long from = watch.request().getPrevKv() ? 0 : start();
         if (from > until) {
             return List.of();

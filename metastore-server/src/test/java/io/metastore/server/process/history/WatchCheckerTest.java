@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A watch that was told wrongly in one place is always found, a sound one never accused. */
+/** The checker detects every watch with a single defect and accepts every correct one. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class WatchCheckerTest {
 
@@ -131,7 +131,7 @@ class WatchCheckerTest {
     }
 
     @Test
-    void soundWatchesAreNotAccused() {
+    void acceptsCorrectWatches() {
         for (long seed = 0; seed < WATCHES; seed++) {
             SimulatedHistory history = new SimulatedHistory(seed, 100);
 
@@ -171,7 +171,7 @@ class WatchCheckerTest {
     }
 
     @Test
-    void whatProgressSpeaksForMustHaveBeenTold() {
+    void eventsUpToProgressRevisionMustHaveBeenDelivered() {
         SimulatedHistory history = new SimulatedHistory(1, 100);
         WatchRecord sound = history.watch();
         WatchResponse created = sound.responses().get(0);

@@ -5,9 +5,9 @@ import io.metastore.api.rpc.WatchResponse;
 import java.util.List;
 
 /**
- * One watch as its client saw it: what it asked for and all that it was told, the answer to the create first.
+ * One watch's request and all its responses, starting with the create response.
  *
- * @param mustReach the revision up to which everything must have come, 0 where the connection broke in between
+ * @param mustReach the revision up to which all events must have arrived; 0 if the connection broke
  */
 public record WatchRecord(WatchCreateRequest request, List<WatchResponse> responses, long mustReach) {
 

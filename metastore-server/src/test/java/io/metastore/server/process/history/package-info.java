@@ -1,7 +1,6 @@
 /**
- * What clients saw, and whether it can be true: recorded calls and watches, the event log that they must fit, and the
- * checkers that compare the three. The checkers know no server; their own tests feed them histories that are broken on
- * purpose.
+ * Recorded calls and watches, the event log that they must match, and the checkers that compare them. The checkers are
+ * independent of any server; their tests use deliberately broken histories.
  */
 @NullMarked
 package io.metastore.server.process.history;

@@ -12,10 +12,10 @@ import io.metastore.storage.mvcc.WriteTxn;
 import io.metastore.storage.state.Outcome;
 import net.bytebuddy.asm.Advice;
 
-/** Defects of what clients are told, while the state is as it should be. Public where woven code calls it. */
+/** Defects that corrupt responses but leave the state correct. Public where woven code calls it. */
 public final class AnswerMutations {
 
-    /** Of the lease in a marshaled KeyValue, where it stands last. */
+    /** The protobuf tag of the lease, which is the last field of a marshaled KeyValue. */
     private static final byte LEASE_TAG = 6 << 3;
 
     /** Leases that are granted for ever have ids below this, in one byte. */
@@ -32,7 +32,7 @@ public final class AnswerMutations {
         return new Outcome.Applied(now, applied.body());
     }
 
-    /** What a put answers when it is done. */
+    /** Returns the key's state after the put in place of its previous state. */
     public static ResponseBody present(PutRequest put, WriteTxn keys, ResponseBody previous) {
         if (!put.getPrevKv()) {
             return previous;
@@ -42,7 +42,7 @@ public final class AnswerMutations {
         return new BodyBuilder(1).message(PutResponse.PREV_KV_FIELD_NUMBER, now).build();
     }
 
-    /** What is not known becomes a refusal. */
+    /** Turns an unknown outcome into a definite rejection. */
     public static RaftException certain(RaftException why) {
         if (!(why instanceof RaftException.OutcomeUnknown)) {
             return why;
@@ -51,7 +51,7 @@ public final class AnswerMutations {
         return new RaftException.Refused(RaftException.Reason.BUSY, String.valueOf(why.getMessage()));
     }
 
-    /** The stored change as it is hashed. */
+    /** Strips the lease from a stored record before it is hashed. */
     public static byte[] withoutLease(byte[] stored) {
         int last = stored.length - 1;
         if (last < 1 || stored[last - 1] != LEASE_TAG || stored[last] <= 0 || stored[last] >= LONG_ID) {

@@ -12,7 +12,7 @@ public final class CompactionMutations {
 
     private CompactionMutations() {}
 
-    /** What is answered where a compaction is passed over; null where it is not. */
+    /** Returns a fake outcome if the compaction is skipped, otherwise null. */
     public static @Nullable Outcome passedOver() {
         if (!IS_M2) {
             return null;
@@ -44,7 +44,7 @@ public final class CompactionMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // the revision is what the method returns that it is woven into
+    @SuppressWarnings("UnusedVariable") // sets the advised method's return value
     static final class TooFar {
 
         private TooFar() {}

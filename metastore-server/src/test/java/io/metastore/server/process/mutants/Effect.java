@@ -12,8 +12,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How often a mutant did something else than the server does. Kept in a mapped file of the process, which a kill does not take
- * away. Public for the code that is woven into classes of other packages.
+ * Counts how often a mutant deviates from the real server. The count is in a memory-mapped file, so it survives a kill.
+ * Public for the code that is woven into other packages.
  */
 public final class Effect {
 
@@ -22,7 +22,7 @@ public final class Effect {
 
     private static final String PROPERTY = "mutants.effects";
 
-    /** In the process that has the defect. Guarded by LOCK, as are the numbers below. */
+    /** Set only in a mutant's process. Guarded by LOCK, as are the counters below. */
     private static final @Nullable MappedByteBuffer FILE =
             System.getProperty(PROPERTY) == null ? null : fileIn(Path.of(System.getProperty(PROPERTY)));
 
@@ -46,7 +46,7 @@ public final class Effect {
         }
     }
 
-    /** One more. */
+    /** Counts one deviation. */
     public static void count() {
         synchronized (LOCK) {
             if (FILE != null) {
@@ -55,7 +55,7 @@ public final class Effect {
         }
     }
 
-    /** True, and counted, each so many calls. */
+    /** Returns true and counts a deviation once in every {@code each} calls. */
     static boolean isDue(int each) {
         synchronized (LOCK) {
             if (++calls % each != 0) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Defects of leases. Public where woven code calls it. */
 public final class LeaseMutations {
 
-    /** What a lease has at least when it was renewed, in seconds. */
+    /** The minimum TTL of a renewed lease, in seconds. */
     private static final long SHORTEST = 2;
 
     private LeaseMutations() {}
@@ -33,7 +33,7 @@ public final class LeaseMutations {
         return extensionNanos - TimeUnit.SECONDS.toNanos(10);
     }
 
-    /** The term in which this member counts the time of leases, whoever leads. */
+    /** Returns a term in which this member runs lease timers even if it is not the leader. */
     public static OptionalLong termOfAnyone(RaftNode raft, OptionalLong ready) {
         Leadership now = raft.leadership();
         if (ready.isPresent() || !now.hasLeader()) {
@@ -43,7 +43,7 @@ public final class LeaseMutations {
         return OptionalLong.of(now.term());
     }
 
-    /** What is answered without asking the leader; null where this member leads. */
+    /** Returns a TTL without contacting the leader, or null if this member is the leader. */
     public static @Nullable CompletableFuture<Long> promised(RaftNode raft) {
         if (raft.leadership().self()) {
             return null;
@@ -88,7 +88,7 @@ public final class LeaseMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // the term is what the method returns that it is woven into
+    @SuppressWarnings("UnusedVariable") // sets the advised method's return value
     static final class CountedByAnyone {
 
         private CountedByAnyone() {}
@@ -99,7 +99,7 @@ public final class LeaseMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above, the answer
+    @SuppressWarnings("UnusedVariable") // as above, the response
     static final class NotRenewed {
 
         private NotRenewed() {}

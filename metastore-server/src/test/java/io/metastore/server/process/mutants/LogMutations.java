@@ -14,13 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 
-/** Defects of the log and of what is agreed. Public where woven code calls it. */
+/** Defects in the Raft log and in committing entries. Public where woven code calls it. */
 public final class LogMutations {
 
     private static final int TAIL_ENTRIES = 10;
     private static final int ENTRIES_BETWEEN_REPETITIONS = 10;
 
-    /** Of the apply thread: whether this process has applied an entry. */
+    /** Whether this process has applied an entry. Used only by the apply thread. */
     private static boolean hasApplied;
 
     private LogMutations() {}
@@ -60,7 +60,10 @@ public final class LogMutations {
         }
     }
 
-    /** The first entries of a process, twice but for those proposed here. Those of a member's first start found the cluster. */
+    /**
+     * Duplicates the first entries that a process applies, except local proposals. On a member's first start, those
+     * entries bootstrap the cluster.
+     */
     public static List<CommittedEntry> replayed(List<CommittedEntry> entries) {
         if (hasApplied) {
             return entries;
@@ -76,7 +79,7 @@ public final class LogMutations {
     private record Repetition(ByteBuffer data) implements Proposal {
         @Override
         public void failed(RaftException why) {
-            // Nobody waits for it.
+            // No caller waits for a replayed entry.
         }
     }
 

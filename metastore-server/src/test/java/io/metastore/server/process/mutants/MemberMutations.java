@@ -13,7 +13,7 @@ public final class MemberMutations {
 
     private MemberMutations() {}
 
-    /** What is answered where the publication is passed over; null where it is not. */
+    /** Returns a fake outcome if the publication is skipped, otherwise null. */
     public static @Nullable Outcome passedOver(PublishMember publication) {
         if (!IS_M2 || !publication.member().name().equals("m3")) {
             return null;

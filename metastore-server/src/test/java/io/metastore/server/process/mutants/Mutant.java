@@ -164,7 +164,7 @@ public enum Mutant {
         this.advice = advice;
     }
 
-    /** What is wrong, in one line. */
+    /** Returns a one-line description of the defect. */
     public String defect() {
         return defect;
     }

@@ -2,7 +2,7 @@ package io.metastore.server.process.mutants;
 
 import java.util.List;
 
-/** For a defect that one member has alone. */
+/** Identifies the current member, for defects that affect only one. */
 final class OwnName {
 
     private OwnName() {}

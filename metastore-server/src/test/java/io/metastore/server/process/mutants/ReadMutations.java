@@ -12,9 +12,9 @@ public final class ReadMutations {
     private ReadMutations() {}
 
     /**
-     * Up to where entries are said to be applied, for reads that wait for some.
+     * Returns the applied index to report to waiting reads.
      *
-     * @param awaited the first of them
+     * @param awaited the lowest index that a read waits for
      */
     public static long reached(long applied, long awaited) {
         if (applied >= awaited || awaited == Long.MAX_VALUE) {
@@ -24,7 +24,7 @@ public final class ReadMutations {
         return Long.MAX_VALUE;
     }
 
-    /** Asks for an older revision, which no compaction has passed. */
+    /** Rewrites the request to read an older revision that is not compacted. */
     public static RangeRequest ofThePast(RangeRequest request, MvccStore store) {
         long past = Math.max(store.currentRevision() - REVISIONS_BACK, store.compactedRevision());
         if (!request.getSerializable() || past <= 0) {

@@ -3,7 +3,7 @@ package io.metastore.server.process.mutants;
 import java.util.Map;
 import net.bytebuddy.asm.Advice;
 
-/** Defects of a member that was sent the leader's state. Public where woven code calls it. */
+/** Defects in installing the leader's snapshot. Public where woven code calls it. */
 public final class SnapshotMutations {
 
     private SnapshotMutations() {}

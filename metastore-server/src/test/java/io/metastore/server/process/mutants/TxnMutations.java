@@ -10,7 +10,7 @@ import net.bytebuddy.asm.Advice;
 /** Defects of transactions. Public where woven code calls it. */
 public final class TxnMutations {
 
-    /** Of so many transactions that change nothing, one takes a revision; where it is the last, watches wait for its events. */
+    /** One in this many no-op transactions consumes a revision. If that is the last, watches wait for its events. */
     private static final int WITHOUT_CHANGE = 5;
 
     private TxnMutations() {}
@@ -66,7 +66,7 @@ public final class TxnMutations {
 
         private Counted() {}
 
-        /** Whether the command did something that has changed nothing. */
+        /** Whether the command executed operations without changing anything. */
         @Advice.OnMethodEnter
         static boolean enter(@Advice.FieldValue("sub") long changes, @Advice.FieldValue("done") int done) {
             return changes == 0 && done > 0;

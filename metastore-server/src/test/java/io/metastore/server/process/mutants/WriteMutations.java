@@ -16,7 +16,7 @@ public final class WriteMutations {
 
     private static final int PUTS_BETWEEN_MISTAKES = 5;
 
-    /** Of so many compares that do not hold, one holds. */
+    /** One in this many failing compares succeeds. */
     private static final int COMPARES = 5;
 
     private static final boolean IS_M2 = OwnName.is("m2");
@@ -41,14 +41,14 @@ public final class WriteMutations {
         }
     }
 
-    /** What a put that is left out is answered with; null for commands that are applied. */
+    /** Returns a fake outcome for a skipped put, or null for a command that is applied. */
     public static @Nullable Outcome skipped(Command command, long revision) {
         return IS_M2 && command instanceof Command.Put && Effect.isDue(PUTS_BETWEEN_MISTAKES)
                 ? new Outcome.Applied(revision, ResponseBody.EMPTY)
                 : null;
     }
 
-    /** The same on all members and whenever the log is read again: by the bytes of the compare. */
+    /** Decides from the compare's bytes, so that all members and every log replay get the same result. */
     public static boolean holds(List<Compare> compares, boolean hold) {
         if (hold || Math.floorMod(compares.get(0).toByteString().hashCode(), COMPARES) != 0) {
             return hold;

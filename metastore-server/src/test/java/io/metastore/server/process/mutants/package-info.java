@@ -1,6 +1,6 @@
 /**
- * Members with a defect. An agent, given to the packaged server's JVM, changes one method of it before it starts; what the
- * change is, and that it took effect, is known by name. So it can be seen that a test with real members finds what is wrong.
+ * Mutation testing with real members. A Java agent changes one method of the packaged server at startup. Each mutant
+ * has a name and counts its effects, which shows whether the fault tests detect the defect.
  */
 @NullMarked
 package io.metastore.server.process.mutants;

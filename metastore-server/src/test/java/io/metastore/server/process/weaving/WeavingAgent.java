@@ -9,12 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * In a member's process: puts the classes of a {@link WovenJar} in the place of the server's. It redefines them, as what a trained
- * JVM takes from its cache passes no transformer.
+ * Replaces server classes with those of a {@link WovenJar} in a member's process. It redefines them, because classes
+ * loaded from the AOT/CDS cache bypass transformers.
  */
 public final class WeavingAgent {
 
-    /** Before the name of a changed class in the jar, which is on the class path behind the server's. */
+    /** The path prefix of changed classes in the jar, which follows the server's jars on the class path. */
     static final String CHANGED = "changed/";
 
     private WeavingAgent() {}

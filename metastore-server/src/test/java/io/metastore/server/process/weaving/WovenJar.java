@@ -18,10 +18,10 @@ public final class WovenJar {
     private WovenJar() {}
 
     /**
-     * Writes it, and answers the option that gives it to a JVM.
+     * Writes the jar and returns the JVM option that loads it.
      *
-     * @param changed class files by the binary names of their classes; only the code of methods may differ from the server's
-     * @param callee a class of the tests' package whose classes the changed code calls
+     * @param changed class files by binary name; only method bodies may differ from the server's
+     * @param callee a class in the test package that the changed code calls
      */
     public static String write(Path jar, Map<String, byte[]> changed, Class<?> callee) {
         Manifest manifest = new Manifest();

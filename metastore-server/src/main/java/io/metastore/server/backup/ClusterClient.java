@@ -16,7 +16,7 @@ import io.grpc.stub.MetadataUtils;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthenticateRequest;
-import io.metastore.server.config.HostPort;
+import io.metastore.server.config.value.HostPort;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;

@@ -4,7 +4,7 @@ import io.metastore.server.audit.AuditLog;
 import io.metastore.server.auth.Passwords;
 import io.metastore.server.auth.TokenOptions;
 import io.metastore.server.auth.Tokens;
-import io.metastore.server.config.GoDuration;
+import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.grpc.auth.Access;

@@ -8,7 +8,6 @@ import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.PrintedConfig;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.config.Usage;
 import io.metastore.server.config.Version;
 import io.metastore.server.data.StartException;
 import io.metastore.server.diagnostics.stats.StatsCommand;

@@ -4,7 +4,7 @@ import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.config.ServerConfig;
-import io.metastore.server.config.UrlEquivalence;
+import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.StartException;

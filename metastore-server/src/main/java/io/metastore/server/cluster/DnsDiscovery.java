@@ -3,7 +3,7 @@ package io.metastore.server.cluster;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.DiscoverySrv;
 import io.metastore.server.config.InitialCluster;
-import io.metastore.server.config.UrlEquivalence;
+import io.metastore.server.config.value.UrlEquivalence;
 import io.metastore.server.dns.Resolver;
 import java.net.URI;
 import java.util.ArrayList;

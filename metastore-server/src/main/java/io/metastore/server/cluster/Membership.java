@@ -7,7 +7,7 @@ import io.metastore.api.peer.MemberQuery;
 import io.metastore.raft.Leadership;
 import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftNode;
-import io.metastore.server.config.HostPort;
+import io.metastore.server.config.value.HostPort;
 import io.metastore.server.peer.PeerException;
 import io.metastore.server.peer.PeerNetwork;
 import io.metastore.storage.cluster.ClusterIds;

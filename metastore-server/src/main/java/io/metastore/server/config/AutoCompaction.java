@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.GoDuration;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

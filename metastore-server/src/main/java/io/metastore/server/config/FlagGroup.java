@@ -21,7 +21,7 @@ public enum FlagGroup {
         this.title = title;
     }
 
-    String title() {
+    public String title() {
         return title;
     }
 }

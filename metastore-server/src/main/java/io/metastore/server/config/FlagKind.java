@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.GoDuration;
 import java.math.BigInteger;
 import java.util.Map;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.UrlEquivalence;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.tls.CipherSuites;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.json.JsonText;
 import java.util.Map;
 import java.util.Set;

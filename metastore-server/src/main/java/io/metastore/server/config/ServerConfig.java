@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.auth.AuthConfig;
 import java.net.URI;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.metastore.server.peer;
 
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.internal.remote.HostLookup;
-import io.metastore.server.config.HostPort;
+import io.metastore.server.config.value.HostPort;
 import io.metastore.server.tls.PeerClientTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;

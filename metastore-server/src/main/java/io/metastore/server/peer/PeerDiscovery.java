@@ -6,7 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.peer.PeerGrpc;
-import io.metastore.server.config.HostPort;
+import io.metastore.server.config.value.HostPort;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package io.metastore.server.peer;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grpc.Metadata;
-import io.metastore.server.config.HostPort;
+import io.metastore.server.config.value.HostPort;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.metastore.api.EtcdError;
-import io.metastore.server.config.GoDuration;
+import io.metastore.server.config.value.GoDuration;
 import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.auth.Caller;

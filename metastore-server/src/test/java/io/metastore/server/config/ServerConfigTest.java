@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.cli.Usage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -6,7 +6,7 @@ import io.grpc.NameResolver;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.metastore.internal.remote.HostLookup;
-import io.metastore.server.config.HostPort;
+import io.metastore.server.config.value.HostPort;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;

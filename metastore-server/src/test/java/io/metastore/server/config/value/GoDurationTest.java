@@ -1,4 +1,4 @@
-package io.metastore.server.config;
+package io.metastore.server.config.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,8 @@
-package io.metastore.server.config;
+package io.metastore.server.cli;
+
+import io.metastore.server.config.FeatureGates;
+import io.metastore.server.config.Flag;
+import io.metastore.server.config.FlagGroup;
 
 /** The help text: a summary after a usage error, and all flags for {@code --help}. */
 public final class Usage {

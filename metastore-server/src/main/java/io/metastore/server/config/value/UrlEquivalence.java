@@ -1,4 +1,4 @@
-package io.metastore.server.config;
+package io.metastore.server.config.value;
 
 import java.net.InetAddress;
 import java.net.URI;

@@ -1,4 +1,4 @@
-package io.metastore.server.config;
+package io.metastore.server.config.value;
 
 import java.net.URI;
 import java.util.Optional;

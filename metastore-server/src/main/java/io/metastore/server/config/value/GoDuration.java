@@ -1,4 +1,4 @@
-package io.metastore.server.config;
+package io.metastore.server.config.value;
 
 import java.math.BigDecimal;
 import java.time.Duration;

@@ -1,5 +1,6 @@
 package io.metastore.server.bootstrap;
 
+import io.metastore.server.metrics.binder.EngineMetrics;
 import io.metastore.raft.FatalHandler;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
@@ -42,7 +43,6 @@ import io.metastore.server.replication.TimeoutCause;
 import io.metastore.server.tls.PeerClientTls;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
-import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.lease.ExpiryQueue;
@@ -153,6 +153,7 @@ final class MemberStarter {
         closer.register(threads);
         Instrumentation instrumentation = Instrumentation.start(config.slow().apply(), threads);
         Storage storage = openStorage(data);
+        EngineMetrics.bind(instrumentation.metrics(), storage.engine());
         AuthServices callers = AuthServices.start(config, storage.state(), threads, instrumentation.metrics(), closer);
         Cluster cluster = resolveCluster(bootstrap, storage);
         Peers peers = startPeers(cluster, storage, dialer);
@@ -198,7 +199,7 @@ final class MemberStarter {
         return member;
     }
 
-    private Storage openStorage(DataDirectory data) throws IOException {
+    private Storage openStorage(DataDirectory data) throws IOException, StartException {
         KvEngine engine = closer.register(openEngine(data));
         toAbandon.set(engine);
         MvccConfig storeConfig = memory.store();
@@ -373,12 +374,12 @@ final class MemberStarter {
         host.onRemoved().run();
     }
 
-    private KvEngine openEngine(DataDirectory data) throws IOException {
+    private KvEngine openEngine(DataDirectory data) throws IOException, StartException {
         if (config.storageEngine() == ServerConfig.StorageEngine.MEMORY) {
             return MemoryEngineSwitch.open(data, memory.engineBytes());
         }
 
-        return RocksEngine.open(data.state(), EngineConfig.ofNativeBytes(memory.engineBytes()));
+        return RocksEngine.open(data.state(), EngineSettings.of(config, memory.engineBytes()));
     }
 
     private WatchHub startWatchHub(StateMachine state) {

@@ -55,7 +55,8 @@ public record ServerConfig(
         PeerDoor peers,
         Monitoring monitoring,
         long memoryBudgetBytes,
-        Optional<BackupConfig> backup) {
+        Optional<BackupConfig> backup,
+ StorageTuning storageTuning) {
 
     /** The storage engine for the replicated state. */
     public enum StorageEngine {
@@ -74,6 +75,54 @@ public record ServerConfig(
     private static final long DEFAULT_SNAPSHOT_ENTRIES = 100_000;
 
     private static final long MIN_MEMORY_BUDGET_BYTES = 32L << 20;
+
+    /** Creates a configuration with the default RocksDB settings. */
+    public ServerConfig(
+        String name,
+        Path dataDir,
+        Optional<Path> walDir,
+        List<URI> advertiseClientUrls,
+        List<URI> advertisePeerUrls,
+        InitialCluster initialCluster,
+        DiscoverySrv discovery,
+        boolean joinExisting,
+        boolean forceNewCluster,
+        boolean strictReconfigCheck,
+        int maxLearners,
+        boolean promoteWhenReady,
+        long snapshotTransferBytes,
+        Duration heartbeatInterval,
+        Duration electionTimeout,
+        long snapshotEntries,
+        long quotaBytes,
+        int maxRequestBytes,
+        int maxTxnOps,
+        long maxConcurrentStreams,
+        ClientBounds bounds,
+        AutoCompaction autoCompaction,
+        Duration watchProgressInterval,
+        KeepAlive keepAlive,
+        boolean reusePort,
+        boolean leaseCheckpoints,
+        CorruptionChecks corruptionChecks,
+        LogConfig log,
+        SlowThresholds slow,
+        boolean fsync,
+        StorageEngine storageEngine,
+        long storageCacheBytes,
+        int eventLoops,
+        boolean reflection,
+        Optional<AuditConfig> audit,
+        int trafficSampling,
+        AuthConfig auth,
+        HttpAccess http,
+        FrontDoor front,
+        PeerDoor peers,
+        Monitoring monitoring,
+        long memoryBudgetBytes,
+        Optional<BackupConfig> backup) {
+        this(name, dataDir, walDir, advertiseClientUrls, advertisePeerUrls, initialCluster, discovery, joinExisting, forceNewCluster, strictReconfigCheck, maxLearners, promoteWhenReady, snapshotTransferBytes, heartbeatInterval, electionTimeout, snapshotEntries, quotaBytes, maxRequestBytes, maxTxnOps, maxConcurrentStreams, bounds, autoCompaction, watchProgressInterval, keepAlive, reusePort, leaseCheckpoints, corruptionChecks, log, slow, fsync, storageEngine, storageCacheBytes, eventLoops, reflection, audit, trafficSampling, auth, http, front, peers, monitoring, memoryBudgetBytes, backup, StorageTuning.DEFAULT);
+    }
 
     /** Creates a configuration with the default memory budget and no continuous backup. */
     public ServerConfig(
@@ -275,7 +324,8 @@ public record ServerConfig(
                 PeerDoor.from(typed, listenPeer, directory, certYears),
                 Monitoring.from(options),
                 memoryBudget(typed),
-                BackupConfig.from(typed));
+                BackupConfig.from(typed),
+StorageTuning.from(typed));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }

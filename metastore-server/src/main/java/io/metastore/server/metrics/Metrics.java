@@ -51,6 +51,11 @@ public final class Metrics {
         changing.addOnce(registration);
     }
 
+    /** Runs the task before every scrape, so that several metrics can share one reading. */
+    public void beforeScrape(Runnable refresh) {
+        changing.add(refresh);
+    }
+
     /**
      * Registers a gauge.
      *

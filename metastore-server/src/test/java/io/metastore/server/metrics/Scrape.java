@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 /** A parsed {@code /metrics} response. */
 public final class Scrape {
     private static final Pattern TYPE = Pattern.compile("# TYPE (\\S+) (\\S+)");
-    private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:]+)(\\{.*})? (\\S+)");
+    private static final Pattern SAMPLE = Pattern.compile("([a-z0-9A-Z_:]+)(\\{.*})? (\\S+)");
     private static final Pattern LABEL = Pattern.compile("([a-zA-Z_]+)=\"((?:[^\"\\\\]|\\\\.)*)\"");
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
 

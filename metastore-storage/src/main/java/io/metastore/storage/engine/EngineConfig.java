@@ -7,8 +7,11 @@ import java.util.Locale;
  * <p>{@code nativeBytes} bounds cached blocks, their indexes and filters, cached blobs, and the
  * write buffers together; {@code writeBufferBytes} is the part of it for memtables. Values of
  * {@code blobBytes} and more are kept in blob files.
+ *
+ * @param compactionBytesPerSecond limits the reads of compactions; 0 is unlimited
+ * @param countCacheLookups whether to count block cache hits and misses, which adds work to every read
  */
-public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobBytes, int backgroundJobs) {
+public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobBytes, int backgroundJobs, long compactionBytesPerSecond, boolean countCacheLookups) {
 
     private static final long MEBIBYTE = 1 << 20;
     /**
@@ -31,6 +34,14 @@ public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobByte
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT, "blob threshold %d, background jobs %d: must be positive", blobBytes, backgroundJobs));
         }
+        if (compactionBytesPerSecond < 0) {
+            throw new IllegalArgumentException("negative compaction rate: " + compactionBytesPerSecond);
+        }
+    }
+
+    /** Creates a configuration without a compaction rate limit or cache counters. */
+    public EngineConfig(long nativeBytes, long writeBufferBytes, int blobBytes, int backgroundJobs) {
+        this(nativeBytes, writeBufferBytes, blobBytes, backgroundJobs, 0, false);
     }
 
     /** The share of {@code nativeBytes} that caches recently read values of at least {@code blobBytes}. */

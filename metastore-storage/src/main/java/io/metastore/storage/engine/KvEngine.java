@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Map;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
     /** Bytes of all files, or of the heap. */
     long bytesUsed();
+
+    /** Returns the statistics that this engine keeps. Empty, without waiting, during a restore and after close. */
+    default Map<EngineStatistic, Double> statistics() {
+        return Map.of();
+    }
 
     /**
      * Waits for in-flight reads and writes, then releases all resources. Idempotent.

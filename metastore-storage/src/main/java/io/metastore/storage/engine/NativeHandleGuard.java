@@ -37,6 +37,15 @@ final class NativeHandleGuard {
         }
     }
 
+    /** Enters unless the guard is exclusive or closed. */
+    boolean tryEnter() {
+        return isOpen(state.getAndUpdate(seen -> isOpen(seen) ? seen + 1 : seen));
+    }
+
+    private static boolean isOpen(int state) {
+        return (state & (EXCLUSIVE | CLOSED)) == 0;
+    }
+
     void exit() {
         int left = state.decrementAndGet();
         if ((left & CLOSED) != 0 && (left & USERS) == 0) {

@@ -1,5 +1,11 @@
 package io.metastore.storage.engine;
 
+import java.util.EnumSet;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.HistogramType;
+import org.rocksdb.RateLimiter;
+import org.rocksdb.RateLimiterMode;
+import org.rocksdb.Statistics;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -69,11 +75,17 @@ final class RocksDatabase implements AutoCloseable {
     /** The options of manual compactions, used to cancel them before the database closes. */
     final CompactRangeOptions compactions;
 
+    final @Nullable Statistics tickers;
+    final @Nullable RateLimiter compactionLimiter;
+
     private RocksDatabase(Path directory, EngineConfig config) throws RocksDBException {
         try {
             long cacheBytes = config.nativeBytes() - config.blobCacheBytes();
             LRUCache cache = own(new LRUCache(cacheBytes, shardBits(cacheBytes)));
             DBOptions options = own(databaseOptions(config, cache));
+            tickers = config.countCacheLookups() ? addTickers(options) : null;
+            long rate = config.compactionBytesPerSecond();
+            compactionLimiter = rate > 0 ? limitCompactions(options, rate) : null;
             List<ColumnFamilyDescriptor> descriptors = descriptors(config, cache);
             List<ColumnFamilyHandle> handles = new ArrayList<>();
             db = own(RocksDB.open(options, NativePath.of(directory), descriptors, handles));
@@ -239,6 +251,21 @@ final class RocksDatabase implements AutoCloseable {
                 .setMaxLogFileSize(4 * MEBIBYTE)
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0);
+    }
+
+    private Statistics addTickers(DBOptions options) {
+        // Excludes all histograms, because they read the clock in every operation.
+        Statistics statistics = own(new Statistics(EnumSet.allOf(HistogramType.class)));
+        options.setStatistics(statistics);
+        return statistics;
+    }
+
+    /** Limits the reads of compactions. A limit on writes would also slow flushes, for which the apply thread can wait. */
+    private RateLimiter limitCompactions(DBOptions options, long bytesPerSecond) {
+        RateLimiter limiter = own(new RateLimiter(
+                bytesPerSecond, RateLimiter.DEFAULT_REFILL_PERIOD_MICROS, RateLimiter.DEFAULT_FAIRNESS, RateLimiterMode.READS_ONLY));
+        options.setRateLimiter(limiter);
+        return limiter;
     }
 
     private List<ColumnFamilyDescriptor> descriptors(EngineConfig config, LRUCache cache) {

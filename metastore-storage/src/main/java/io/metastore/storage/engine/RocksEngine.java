@@ -1,5 +1,6 @@
 package io.metastore.storage.engine;
 
+import java.util.Map;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -259,6 +260,20 @@ public final class RocksEngine implements KvEngine {
         // Every compaction moves the live values out of the oldest quarter of the blob files.
         Predicate<Path> blob = file -> file.toString().endsWith(".blob");
         return sizeOf(blob.negate()) + sizeOf(blob) / 4;
+    }
+
+    @Override
+    public Map<EngineStatistic, Double> statistics() {
+        if (!guard.tryEnter()) {
+            return Map.of();
+        }
+        try {
+            return RocksStatistics.read(database);
+        } catch (RocksDBException failure) {
+            throw failed("reading statistics", failure);
+        } finally {
+            guard.exit();
+        }
     }
 
     private long sizeOf(Predicate<Path> counted) {

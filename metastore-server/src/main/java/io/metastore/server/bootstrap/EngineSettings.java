@@ -1,0 +1,47 @@
+package io.metastore.server.bootstrap;
+
+import io.metastore.server.config.Flag;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.StorageTuning;
+import io.metastore.server.data.StartException;
+import io.metastore.storage.engine.EngineConfig;
+
+/** Combines the storage flags with RocksDB's share of the memory budget. */
+final class EngineSettings {
+    private static final long MIB = 1 << 20;
+    /** A compaction's buffers are outside the cache, so only a larger budget has headroom for more of them. */
+    private static final long SHARE_PER_EXTRA_JOB = 16 * MIB;
+
+    private EngineSettings() {}
+
+    /** Returns RocksDB's configuration, or throws if a flag does not fit its share. */
+    static EngineConfig of(ServerConfig config, long shareBytes) throws StartException {
+        requireMebibyte(Flag.STORAGE_CACHE_BYTES, shareBytes);
+        EngineConfig defaults = EngineConfig.ofNativeBytes(shareBytes);
+        StorageTuning tuning = config.storageTuning();
+        long writeBuffers = defaults.writeBufferBytes();
+        if (tuning.writeBufferBytes() > 0) {
+            writeBuffers = tuning.writeBufferBytes();
+            requireMebibyte(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers);
+            // Every write needs cached index and filter blocks.
+            requireAtMost(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers, shareBytes / 4 * 3, shareBytes);
+        }
+        long maxJobs = defaults.backgroundJobs() + shareBytes / SHARE_PER_EXTRA_JOB;
+        requireAtMost(Flag.STORAGE_BACKGROUND_JOBS, tuning.backgroundJobs(), maxJobs, shareBytes);
+        return new EngineConfig(shareBytes, writeBuffers, defaults.blobBytes(), tuning.backgroundJobs(),
+                tuning.compactionBytesPerSecond(), config.monitoring().extensiveMetrics());
+    }
+
+    private static void requireMebibyte(Flag flag, long bytes) throws StartException {
+        if (bytes < MIB) {
+            throw new StartException("--%s: %s is below the minimum of %s".formatted(flag.flagName(), bytes, MIB));
+        }
+    }
+
+    private static void requireAtMost(Flag flag, long value, long max, long shareBytes) throws StartException {
+        if (value > max) {
+            throw new StartException("--" + flag.flagName() + ": " + value + " exceeds " + max + ", the maximum for RocksDB's "
+                    + shareBytes + " bytes of memory; lower it, or raise --memory-budget or --storage-cache-bytes");
+        }
+    }
+}

@@ -47,6 +47,7 @@ final class Lane implements Runnable {
     private final RecentBatches recent;
     private final List<WatcherGroup> matchedGroups = new ArrayList<>();
     private long matches;
+    private long oldestWritten = Long.MAX_VALUE;
     private final List<StreamWatches> touched = new ArrayList<>();
     private final List<StreamWatches> awaitingProgress = new ArrayList<>();
 
@@ -389,6 +390,19 @@ final class Lane implements Runnable {
             touched.get(i).drainTouched();
         }
         touched.clear();
+        if (oldestWritten != Long.MAX_VALUE) {
+            hub.delivered(oldestWritten);
+            oldestWritten = Long.MAX_VALUE;
+        }
+    }
+
+    /** Notes a response for the latency that {@link #flush} reports, so that a wide fan-out reads the clock only once. */
+    void written(WatchReply reply) {
+        EventBlock block = reply.block();
+        Watcher watcher = reply.watcher();
+        if (block != null && watcher != null && block.firstRevision() > watcher.createdRevision()) {
+            oldestWritten = Math.min(oldestWritten, block.firstRevision());
+        }
     }
 
     /**

@@ -110,14 +110,13 @@ public final class StreamWatches {
     private void start(WatchCreateRequest request, KeyRange range, long current) {
         long id = request.getWatchId() == 0 ? unusedId() : request.getWatchId();
         long asked = request.getStartRevision();
-        long start = asked == 0 ? current + 1 : asked;
         Watcher watcher = new Watcher(
-                this, id, interest(request, range), asked, start, request.getProgressNotify(), request.getFragment());
+                this, id, interest(request, range), asked, current, request.getProgressNotify(), request.getFragment());
         watchers.put(id, watcher);
         countUnsynced(1);
         answer(WatchReply.created(id, current));
         long compacted = history.compactedRevision();
-        if (start < compacted) {
+        if (watcher.next() < compacted) {
             compacted(watcher, compacted);
         } else {
             lane.settle(watcher);
@@ -413,6 +412,7 @@ public final class StreamWatches {
                 }
                 events += reply.events();
                 subscriber.write(reply);
+                lane.written(reply);
                 written = true;
             }
             if (written) {

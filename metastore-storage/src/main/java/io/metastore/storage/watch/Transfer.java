@@ -100,7 +100,9 @@ final class Transfer {
         watcher.told();
         hub.eventsTold(block.eventCount());
         hub.eventsTaken(block.eventCount());
-        subscriber.write(WatchReply.part(watcher, block, !done));
+        WatchReply reply = WatchReply.part(watcher, block, !done);
+        subscriber.write(reply);
+        lane.written(reply);
         subscriber.flush();
         if (done && watcher.state() == Watcher.State.READING) {
             watcher.setNext(end.main() + 1);

@@ -1,5 +1,6 @@
 package io.metastore.storage.watch;
 
+import java.util.function.LongConsumer;
 import io.metastore.storage.mvcc.Change;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccStore;
@@ -60,6 +61,8 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     private final LongAdder unsynced = new LongAdder();
     private final LongAdder eventsTold = new LongAdder();
     private final LongAdder eventsTaken = new LongAdder();
+    private final PublishTimes publishTimes = new PublishTimes();
+    private volatile LongConsumer deliveryObserver = nanos -> {};
     private volatile boolean open = true;
 
     /**
@@ -113,6 +116,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         long from = published;
         published = revision;
         if (!lanes.isEmpty()) {
+            publishTimes.add(from + 1, revision, System.nanoTime());
             Batch batch = changes instanceof StoredChanges stored
                     ? Batch.gap(from, revision, stored.bounds())
                     : Batch.of(from, revision, changes);
@@ -130,7 +134,9 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
 
     @Override
     public void reset() {
+        long from = published;
         published = history.currentRevision();
+        publishTimes.add(from + 1, published, System.nanoTime());
         Batch gap = Batch.gap(0, published, List.of(KeyRange.ALL));
         for (Lane lane : lanes) {
             lane.post(gap);
@@ -229,6 +235,18 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     }
 
     // ---- metrics, thread-safe
+
+    /**
+     * Sets the observer of delivery latency. After a lane has written events to its streams, it reports the nanoseconds
+     * since the oldest of them was published. Events that predate their watch do not count.
+     */
+    public void observeDeliveries(LongConsumer observer) {
+        deliveryObserver = observer;
+    }
+
+    void delivered(long oldestRevision) {
+        deliveryObserver.accept(publishTimes.ageNanos(oldestRevision, System.nanoTime()));
+    }
 
     public int watchers() {
         return watches.get();

@@ -44,6 +44,7 @@ final class Watcher {
     private final long id;
     private final Interest interest;
     private final long askedStart;
+    private final long createdRevision;
     private final boolean progressNotify;
     private final boolean fragments;
 
@@ -61,14 +62,15 @@ final class Watcher {
             long id,
             Interest interest,
             long askedStart,
-            long firstRevision,
+            long createdRevision,
             boolean progressNotify,
             boolean fragments) {
         this.stream = stream;
         this.id = id;
         this.interest = interest;
         this.askedStart = askedStart;
-        this.next = firstRevision;
+        this.createdRevision = createdRevision;
+        this.next = askedStart == 0 ? createdRevision + 1 : askedStart;
         this.progressNotify = progressNotify;
         this.fragments = fragments;
     }
@@ -90,6 +92,11 @@ final class Watcher {
      */
     long askedStart() {
         return askedStart;
+    }
+
+    /** The store's revision when the watch was created. */
+    long createdRevision() {
+        return createdRevision;
     }
 
     boolean wantsProgress() {

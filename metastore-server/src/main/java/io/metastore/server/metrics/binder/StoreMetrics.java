@@ -185,5 +185,9 @@ final class StoreMetrics {
                 "Total number of pending events to be sent.",
                 hub::pendingEvents);
         metrics.gauge("metastore_watch_pending_bytes", "Bytes of events queued for watch clients.", hub::pendingBytes);
+        hub.observeDeliveries(metrics.histogram(
+                "metastore_watch_delivery_duration_seconds",
+                "Time from apply to the write to a watch stream, for the oldest event of each round of writes.",
+                Buckets.seconds(0.0001, 19)));
     }
 }

@@ -1,5 +1,6 @@
 package io.metastore.raft;
 
+import io.metastore.raft.internal.workaround.SnapshotReplacement;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.entity.EnumOutter;
@@ -339,6 +340,17 @@ public final class RaftNode implements AutoCloseable {
 
     /** Takes a snapshot of the applied state; completes when it is durable. */
     public CompletableFuture<Void> snapshotNow() {
+        return snapshots.request();
+    }
+
+    /**
+     * Like {@link #snapshotNow}, but also replaces a snapshot that is up to date, to release its files. That needs a new
+     * entry, for which this method blocks up to a second. If none is applied, the up-to-date snapshot stays.
+     *
+     * @param proposeNoOp proposes an entry that changes nothing; on a follower it must forward the entry to the leader
+     */
+    public CompletableFuture<Void> replaceSnapshot(Runnable proposeNoOp) throws InterruptedException {
+        SnapshotReplacement.prepare(this::appliedIndex, proposeNoOp);
         return snapshots.request();
     }
 

@@ -20,9 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class Defragmenter implements SpaceReclaimer.Store {
     private static final Logger LOG = LoggerFactory.getLogger(Defragmenter.class);
     private static final Duration COMPACTION_TIMEOUT = Duration.ofMinutes(10);
-    private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(10);
-    private static final long POLL_MILLIS = 5;
 
     private final StateMachine state;
     private final RaftNode raft;
@@ -82,15 +80,8 @@ public final class Defragmenter implements SpaceReclaimer.Store {
     }
 
     private void replaceSnapshot() throws IOException, InterruptedException {
-        // jraft takes no second snapshot at the same index. Without a quorum, an up-to-date snapshot therefore stays.
-        long applied = raft.appliedIndex();
-        long start = System.nanoTime();
-        proposeEmptyEntry.run();
-        while (raft.appliedIndex() == applied && System.nanoTime() - start < ENTRY_TIMEOUT.toNanos()) {
-            Thread.sleep(POLL_MILLIS);
-        }
         try {
-            raft.snapshotNow().get(SNAPSHOT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            raft.replaceSnapshot(proposeEmptyEntry).get(SNAPSHOT_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException(
                     "cannot replace the Raft snapshot: " + Objects.requireNonNullElse(e.getCause(), e), e);

@@ -1,5 +1,12 @@
 package io.metastore.raft.internal.workaround;
 
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.google.protobuf.GeneratedMessage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Filter;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.util.ByteBufferCollector;
@@ -15,11 +22,7 @@ class JraftGlobalsTest {
     /** In a class loader of its own, because another test may have initialized jraft first. */
     @Test
     void appendEntriesBuffersAreNotPooled() throws Exception {
-        List<URL> classPath = new ArrayList<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
-            classPath.add(Path.of(entry).toUri().toURL());
-        }
-        try (var loader = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        try (URLClassLoader loader = freshLoader()) {
             Class.forName(JraftGlobals.class.getName(), true, loader);
             Class<?> collector = loader.loadClass(ByteBufferCollector.class.getName());
             Object buffer =
@@ -27,5 +30,36 @@ class JraftGlobalsTest {
 
             assertThat(collector.getMethod("recycle").invoke(buffer)).isEqualTo(false);
         }
+    }
+
+    /** protobuf warns once per class, hence the fresh class loader. */
+    @Test
+    void onlyWarningsAboutJraftMessagesAreFiltered() throws Exception {
+        JraftGlobals.initialize();
+        Logger log = Logger.getLogger(GeneratedMessage.class.getName());
+        Filter filter = log.getFilter();
+        List<LogRecord> warnings = new CopyOnWriteArrayList<>();
+        log.setFilter(warning -> {
+            warnings.add(warning);
+            return false;
+        });
+        try (URLClassLoader loader = freshLoader()) {
+            byte[] ping = PingRequest.newBuilder().setSendTimestamp(1).build().toByteArray();
+            loader.loadClass(PingRequest.class.getName()).getMethod("parseFrom", byte[].class).invoke(null, ping);
+        } finally {
+            log.setFilter(filter);
+        }
+
+        assertThat(warnings).isNotEmpty().noneMatch(filter::isLoggable);
+        String aboutTheHost = warnings.get(0).getMessage().replace("com.alipay", "org.example");
+        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, aboutTheHost))).isTrue();
+    }
+
+    private static URLClassLoader freshLoader() throws Exception {
+        List<URL> classPath = new ArrayList<>();
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            classPath.add(Path.of(entry).toUri().toURL());
+        }
+        return new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 }

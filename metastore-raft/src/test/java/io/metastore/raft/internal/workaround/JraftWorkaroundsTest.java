@@ -1,5 +1,14 @@
 package io.metastore.raft.internal.workaround;
 
+import java.util.concurrent.ScheduledFuture;
+import java.io.IOException;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import io.metastore.raft.PeerTransport;
+import io.metastore.raft.SnapshotWork;
 import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -71,6 +80,83 @@ class JraftWorkaroundsTest {
             node.changeMembers(all).get(20, TimeUnit.SECONDS);
 
             assertThat(node.isCommittedVoter(added)).isTrue();
+        }
+    }
+
+    @Test
+    void leaderAndFollowerReplaceAnUpToDateSnapshot() throws Exception {
+        AtomicInteger saves = new AtomicInteger();
+        try (LocalGroup group = new LocalGroup(dir, 2)) {
+            for (long id = 1; id <= 2; id++) {
+                group.run(id, new CounterMachine() {
+                    @Override
+                    public SnapshotWork save(Path target) throws IOException {
+                        saves.incrementAndGet();
+                        return super.save(target);
+                    }
+                });
+            }
+            group.startAll().awaitAgreement();
+            for (long id = 1; id <= 2; id++) {
+                RaftNode node = group.node(id);
+                eventually("the last entry", () -> node.appliedIndex() == node.lastLogIndex());
+                node.snapshotNow().get();
+                int before = saves.get();
+                long applied = node.appliedIndex();
+
+                node.replaceSnapshot(() -> {
+                    group.node(group.awaitLeader()).propose(new CounterMachine.Add(0));
+                    eventually("the no-op", () -> node.appliedIndex() > applied);
+                }).get();
+
+                assertThat(saves).hasValue(before + 1);
+            }
+        }
+    }
+
+    @Test
+    void snapshotReplacementWaitsForTheNewEntry() throws Exception {
+        Iterator<Long> appliedIndexes = List.of(7L, 7L, 8L).iterator();
+
+        SnapshotReplacement.prepare(appliedIndexes::next, () -> {});
+
+        assertThat(appliedIndexes).isExhausted();
+    }
+
+    @Test
+    void heartbeatTimersRunOnTheEventLoopOfTheTransport() throws Exception {
+        AtomicInteger timers = new AtomicInteger();
+        var loop = new ScheduledThreadPoolExecutor(1) {
+            @Override
+            public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+                if (task.getClass().getNestHost() == HeartbeatScheduler.class) {
+                    timers.incrementAndGet();
+                }
+                return super.schedule(task, delay, unit);
+            }
+        };
+        try (LocalGroup group = new LocalGroup(dir, 2)) {
+            group.transport = new PeerTransport() {
+                @Override
+                public AutoCloseable listen(long self, Service service) throws IOException {
+                    return group.network.listen(self, service);
+                }
+
+                @Override
+                public Client connect(long self) {
+                    return group.network.connect(self);
+                }
+
+                @Override
+                public Optional<ScheduledExecutorService> eventLoop() {
+                    return Optional.of(loop);
+                }
+            };
+            group.startAll().awaitLeader();
+
+            eventually("heartbeats on the loop", () -> timers.get() >= 5);
+        } finally {
+            loop.shutdownNow();
         }
     }
 

@@ -1,6 +1,5 @@
 package io.metastore.raft;
 
-import io.metastore.raft.internal.workaround.SnapshotReplacement;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.entity.EnumOutter;
@@ -42,6 +41,7 @@ import io.metastore.raft.internal.workaround.LogTruncator;
 import io.metastore.raft.internal.workaround.MissingReplicatorWatchdog;
 import io.metastore.raft.internal.workaround.PatchedNode;
 import io.metastore.raft.internal.workaround.SnapshotRefresh;
+import io.metastore.raft.internal.workaround.SnapshotReplacement;
 import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
 import io.metastore.raft.log.LogOptions;
 import io.metastore.raft.log.SegmentedLog;

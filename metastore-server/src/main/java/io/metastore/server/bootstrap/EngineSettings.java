@@ -28,8 +28,13 @@ final class EngineSettings {
         }
         long maxJobs = defaults.backgroundJobs() + shareBytes / SHARE_PER_EXTRA_JOB;
         requireAtMost(Flag.STORAGE_BACKGROUND_JOBS, tuning.backgroundJobs(), maxJobs, shareBytes);
-        return new EngineConfig(shareBytes, writeBuffers, defaults.blobBytes(), tuning.backgroundJobs(),
-                tuning.compactionBytesPerSecond(), config.monitoring().extensiveMetrics());
+        return new EngineConfig(
+                shareBytes,
+                writeBuffers,
+                defaults.blobBytes(),
+                tuning.backgroundJobs(),
+                tuning.compactionBytesPerSecond(),
+                config.monitoring().extensiveMetrics());
     }
 
     private static void requireMebibyte(Flag flag, long bytes) throws StartException {
@@ -40,8 +45,9 @@ final class EngineSettings {
 
     private static void requireAtMost(Flag flag, long value, long max, long shareBytes) throws StartException {
         if (value > max) {
-            throw new StartException("--" + flag.flagName() + ": " + value + " exceeds " + max + ", the maximum for RocksDB's "
-                    + shareBytes + " bytes of memory; lower it, or raise --memory-budget or --storage-cache-bytes");
+            throw new StartException("--" + flag.flagName() + ": " + value + " exceeds " + max
+                    + ", the maximum for RocksDB's " + shareBytes
+                    + " bytes of memory; lower it, or raise --memory-budget or --storage-cache-bytes");
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.metastore.server.bootstrap;
 
-import io.metastore.server.metrics.binder.EngineMetrics;
 import io.metastore.raft.FatalHandler;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
@@ -30,6 +29,7 @@ import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
 import io.metastore.server.metrics.HostMeters;
 import io.metastore.server.metrics.RequestMetrics;
+import io.metastore.server.metrics.binder.EngineMetrics;
 import io.metastore.server.metrics.binder.MemberMetrics;
 import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.peer.PeerDialer;

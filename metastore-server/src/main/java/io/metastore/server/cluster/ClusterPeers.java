@@ -2,9 +2,9 @@ package io.metastore.server.cluster;
 
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.server.config.Flag;
-import io.metastore.server.config.value.HostPort;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.value.HostPort;
 import io.metastore.server.peer.ClusterView;
 import io.metastore.server.peer.PeerDialer;
 import io.metastore.server.peer.PeerNetwork;

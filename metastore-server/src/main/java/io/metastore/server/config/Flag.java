@@ -345,7 +345,12 @@ public enum Flag {
             "false",
             "Serve Go profiles under /debug/pprof/.",
             none("use jcmd to profile the JVM")),
-    METRICS(MONITORING, TEXT, "metrics", "basic", "'basic', or 'extensive' to add gRPC latency histograms and RocksDB cache counters."),
+    METRICS(
+            MONITORING,
+            TEXT,
+            "metrics",
+            "basic",
+            "'basic', or 'extensive' to add gRPC latency histograms and RocksDB cache counters."),
     LISTEN_METRICS_URLS(MONITORING, URLS, "listen-metrics-urls", "", "Additional URLs for /metrics and /health."),
 
     LOGGER(LOGGING, TEXT, "logger", "zap", "Only 'zap' is accepted, as in etcd."),
@@ -469,9 +474,24 @@ public enum Flag {
             "storage-cache-bytes",
             "0",
             "Native memory for RocksDB caches and write buffers; 0 derives it from the memory budget."),
-    STORAGE_WRITE_BUFFER_BYTES(METASTORE, UINT, "storage-write-buffer-bytes", "0", "The part of RocksDB's memory for write buffers, at most three quarters and 256 MiB; 0 means half."),
-    STORAGE_BACKGROUND_JOBS(METASTORE, UINT, "storage-background-jobs", "2", "Maximum concurrent RocksDB flushes and compactions: 2, plus up to one per 16 MiB of RocksDB's memory."),
-    STORAGE_COMPACTION_MEGABYTES(METASTORE, UINT, "storage-compaction-megabytes", "0", "Rate limit in MiB per second for the reads of RocksDB compactions; 0 is unlimited."),
+    STORAGE_WRITE_BUFFER_BYTES(
+            METASTORE,
+            UINT,
+            "storage-write-buffer-bytes",
+            "0",
+            "The part of RocksDB's memory for write buffers, at most three quarters and 256 MiB; 0 means half."),
+    STORAGE_BACKGROUND_JOBS(
+            METASTORE,
+            UINT,
+            "storage-background-jobs",
+            "2",
+            "Maximum concurrent RocksDB flushes and compactions: 2, plus up to one per 16 MiB of RocksDB's memory."),
+    STORAGE_COMPACTION_MEGABYTES(
+            METASTORE,
+            UINT,
+            "storage-compaction-megabytes",
+            "0",
+            "Rate limit in MiB per second for the reads of RocksDB compactions; 0 is unlimited."),
     CLIENT_CERT_ALLOWED_CN(
             METASTORE,
             LIST,

@@ -1,7 +1,7 @@
 package io.metastore.server.config;
 
-import io.metastore.server.config.value.GoDuration;
 import io.metastore.server.auth.AuthConfig;
+import io.metastore.server.config.value.GoDuration;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ public record ServerConfig(
         Monitoring monitoring,
         long memoryBudgetBytes,
         Optional<BackupConfig> backup,
- StorageTuning storageTuning) {
+        StorageTuning storageTuning) {
 
     /** The storage engine for the replicated state. */
     public enum StorageEngine {
@@ -78,50 +78,94 @@ public record ServerConfig(
 
     /** Creates a configuration with the default RocksDB settings. */
     public ServerConfig(
-        String name,
-        Path dataDir,
-        Optional<Path> walDir,
-        List<URI> advertiseClientUrls,
-        List<URI> advertisePeerUrls,
-        InitialCluster initialCluster,
-        DiscoverySrv discovery,
-        boolean joinExisting,
-        boolean forceNewCluster,
-        boolean strictReconfigCheck,
-        int maxLearners,
-        boolean promoteWhenReady,
-        long snapshotTransferBytes,
-        Duration heartbeatInterval,
-        Duration electionTimeout,
-        long snapshotEntries,
-        long quotaBytes,
-        int maxRequestBytes,
-        int maxTxnOps,
-        long maxConcurrentStreams,
-        ClientBounds bounds,
-        AutoCompaction autoCompaction,
-        Duration watchProgressInterval,
-        KeepAlive keepAlive,
-        boolean reusePort,
-        boolean leaseCheckpoints,
-        CorruptionChecks corruptionChecks,
-        LogConfig log,
-        SlowThresholds slow,
-        boolean fsync,
-        StorageEngine storageEngine,
-        long storageCacheBytes,
-        int eventLoops,
-        boolean reflection,
-        Optional<AuditConfig> audit,
-        int trafficSampling,
-        AuthConfig auth,
-        HttpAccess http,
-        FrontDoor front,
-        PeerDoor peers,
-        Monitoring monitoring,
-        long memoryBudgetBytes,
-        Optional<BackupConfig> backup) {
-        this(name, dataDir, walDir, advertiseClientUrls, advertisePeerUrls, initialCluster, discovery, joinExisting, forceNewCluster, strictReconfigCheck, maxLearners, promoteWhenReady, snapshotTransferBytes, heartbeatInterval, electionTimeout, snapshotEntries, quotaBytes, maxRequestBytes, maxTxnOps, maxConcurrentStreams, bounds, autoCompaction, watchProgressInterval, keepAlive, reusePort, leaseCheckpoints, corruptionChecks, log, slow, fsync, storageEngine, storageCacheBytes, eventLoops, reflection, audit, trafficSampling, auth, http, front, peers, monitoring, memoryBudgetBytes, backup, StorageTuning.DEFAULT);
+            String name,
+            Path dataDir,
+            Optional<Path> walDir,
+            List<URI> advertiseClientUrls,
+            List<URI> advertisePeerUrls,
+            InitialCluster initialCluster,
+            DiscoverySrv discovery,
+            boolean joinExisting,
+            boolean forceNewCluster,
+            boolean strictReconfigCheck,
+            int maxLearners,
+            boolean promoteWhenReady,
+            long snapshotTransferBytes,
+            Duration heartbeatInterval,
+            Duration electionTimeout,
+            long snapshotEntries,
+            long quotaBytes,
+            int maxRequestBytes,
+            int maxTxnOps,
+            long maxConcurrentStreams,
+            ClientBounds bounds,
+            AutoCompaction autoCompaction,
+            Duration watchProgressInterval,
+            KeepAlive keepAlive,
+            boolean reusePort,
+            boolean leaseCheckpoints,
+            CorruptionChecks corruptionChecks,
+            LogConfig log,
+            SlowThresholds slow,
+            boolean fsync,
+            StorageEngine storageEngine,
+            long storageCacheBytes,
+            int eventLoops,
+            boolean reflection,
+            Optional<AuditConfig> audit,
+            int trafficSampling,
+            AuthConfig auth,
+            HttpAccess http,
+            FrontDoor front,
+            PeerDoor peers,
+            Monitoring monitoring,
+            long memoryBudgetBytes,
+            Optional<BackupConfig> backup) {
+        this(
+                name,
+                dataDir,
+                walDir,
+                advertiseClientUrls,
+                advertisePeerUrls,
+                initialCluster,
+                discovery,
+                joinExisting,
+                forceNewCluster,
+                strictReconfigCheck,
+                maxLearners,
+                promoteWhenReady,
+                snapshotTransferBytes,
+                heartbeatInterval,
+                electionTimeout,
+                snapshotEntries,
+                quotaBytes,
+                maxRequestBytes,
+                maxTxnOps,
+                maxConcurrentStreams,
+                bounds,
+                autoCompaction,
+                watchProgressInterval,
+                keepAlive,
+                reusePort,
+                leaseCheckpoints,
+                corruptionChecks,
+                log,
+                slow,
+                fsync,
+                storageEngine,
+                storageCacheBytes,
+                eventLoops,
+                reflection,
+                audit,
+                trafficSampling,
+                auth,
+                http,
+                front,
+                peers,
+                monitoring,
+                memoryBudgetBytes,
+                backup,
+                StorageTuning.DEFAULT);
     }
 
     /** Creates a configuration with the default memory budget and no continuous backup. */
@@ -325,7 +369,7 @@ public record ServerConfig(
                 Monitoring.from(options),
                 memoryBudget(typed),
                 BackupConfig.from(typed),
-StorageTuning.from(typed));
+                StorageTuning.from(typed));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }

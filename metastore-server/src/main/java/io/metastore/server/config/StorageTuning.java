@@ -1,6 +1,5 @@
 package io.metastore.server.config;
 
-
 /**
  * RocksDB settings. The memory engine ignores them.
  *

@@ -1,9 +1,9 @@
 package io.metastore.server.architecture;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,11 +20,13 @@ class PackageSizeTest {
     @ValueSource(strings = {"api", "raft", "storage", "server", "server/metastore-embedded", "bench"})
     void noPackageHasMoreThanFortyClasses(String module) throws IOException {
         try (Stream<Path> files = Files.walk(Path.of("../metastore-" + module, "src/main/java"))) {
-            Map<Path, Long> sizes = files.filter(file -> file.toString().endsWith(".java") && !file.endsWith("package-info.java"))
+            Map<Path, Long> sizes = files.filter(
+                            file -> file.toString().endsWith(".java") && !file.endsWith("package-info.java"))
                     .collect(groupingBy(Path::getParent, counting()));
 
-            assertThat(sizes).isNotEmpty().allSatisfy((directory, classes) ->
-                    assertThat(classes).as("classes in %s", directory).isLessThanOrEqualTo(MAX_CLASSES));
+            assertThat(sizes).isNotEmpty().allSatisfy((directory, classes) -> assertThat(classes)
+                    .as("classes in %s", directory)
+                    .isLessThanOrEqualTo(MAX_CLASSES));
         }
     }
 }

@@ -1,13 +1,14 @@
 package io.metastore.server.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.storage.engine.EngineConfig;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,7 +23,8 @@ class EngineSettingsTest {
     void defaultsFollowTheShare() throws Exception {
         assertThat(settings(Map.of(), MIB)).isEqualTo(EngineConfig.ofNativeBytes(MIB));
         assertThat(settings(Map.of(), 256 * MIB)).isEqualTo(EngineConfig.DEFAULT);
-        assertThatThrownBy(() -> settings(Map.of(), 64)).hasMessage("--storage-cache-bytes: 64 is below the minimum of 1048576");
+        assertThatThrownBy(() -> settings(Map.of(), 64))
+                .hasMessage("--storage-cache-bytes: 64 is below the minimum of 1048576");
     }
 
     @Test
@@ -33,7 +35,8 @@ class EngineSettingsTest {
                 Flag.STORAGE_COMPACTION_MEGABYTES, "50",
                 Flag.METRICS, "extensive");
 
-        assertThat(settings(flags, 32 * MIB)).isEqualTo(new EngineConfig(32 * MIB, 24 * MIB, 128 << 10, 4, 50 * MIB, true));
+        assertThat(settings(flags, 32 * MIB))
+                .isEqualTo(new EngineConfig(32 * MIB, 24 * MIB, 128 << 10, 4, 50 * MIB, true));
     }
 
     @ParameterizedTest
@@ -45,6 +48,7 @@ class EngineSettingsTest {
         "STORAGE_COMPACTION_MEGABYTES, 52428800, not between 0 and 1048576"
     })
     void invalidValueIsRejectedWithItsLimit(Flag flag, String value, String reason) {
-        assertThatThrownBy(() -> settings(Map.of(flag, value), 32 * MIB)).hasMessageContainingAll(flag.flagName(), reason);
+        assertThatThrownBy(() -> settings(Map.of(flag, value), 32 * MIB))
+                .hasMessageContainingAll(flag.flagName(), reason);
     }
 }

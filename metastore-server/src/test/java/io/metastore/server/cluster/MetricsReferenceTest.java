@@ -60,7 +60,9 @@ class MetricsReferenceTest {
             LocalMember learner = cluster.join(
                     "m2",
                     Map.of(
-                            Flag.STORAGE_ENGINE, "rocksdb", Flag.AUDIT_LOG,
+                            Flag.STORAGE_ENGINE,
+                            "rocksdb",
+                            Flag.AUDIT_LOG,
                             directory.resolve("audit").toString(),
                             Flag.BACKUP_DIR,
                             directory.resolve("backup").toString()));

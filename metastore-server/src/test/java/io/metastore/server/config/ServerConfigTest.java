@@ -1,9 +1,9 @@
 package io.metastore.server.config;
 
-import io.metastore.server.cli.Usage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.server.cli.Usage;
 import io.metastore.server.tls.CertificateFiles;
 import io.metastore.server.tls.TlsConfig;
 import java.nio.file.Path;

@@ -11,7 +11,13 @@ import java.util.Locale;
  * @param compactionBytesPerSecond limits the reads of compactions; 0 is unlimited
  * @param countCacheLookups whether to count block cache hits and misses, which adds work to every read
  */
-public record EngineConfig(long nativeBytes, long writeBufferBytes, int blobBytes, int backgroundJobs, long compactionBytesPerSecond, boolean countCacheLookups) {
+public record EngineConfig(
+        long nativeBytes,
+        long writeBufferBytes,
+        int blobBytes,
+        int backgroundJobs,
+        long compactionBytesPerSecond,
+        boolean countCacheLookups) {
 
     private static final long MEBIBYTE = 1 << 20;
     /**

@@ -1,6 +1,5 @@
 package io.metastore.storage.engine;
 
-
 /** The values of {@link KvEngine#statistics}. Cumulative ones restart at 0 after a restore. */
 public enum EngineStatistic {
     /** 1 while writes are delayed or stopped, otherwise 0. */

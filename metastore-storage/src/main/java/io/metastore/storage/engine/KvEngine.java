@@ -1,7 +1,7 @@
 package io.metastore.storage.engine;
 
-import java.util.Map;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -31,7 +31,8 @@ final class RocksStatistics {
         Statistics tickers = database.tickers;
         if (tickers != null) {
             reader.add(EngineStatistic.BLOCK_CACHE_HITS, (double) tickers.getTickerCount(TickerType.BLOCK_CACHE_HIT));
-            reader.add(EngineStatistic.BLOCK_CACHE_MISSES, (double) tickers.getTickerCount(TickerType.BLOCK_CACHE_MISS));
+            reader.add(
+                    EngineStatistic.BLOCK_CACHE_MISSES, (double) tickers.getTickerCount(TickerType.BLOCK_CACHE_MISS));
         }
         return Collections.unmodifiableMap(reader.values);
     }
@@ -56,13 +57,17 @@ final class RocksStatistics {
         addProperties(EngineStatistic.PENDING_COMPACTION_BYTES, family, "estimate-pending-compaction-bytes");
         addProperties(EngineStatistic.FILE_BYTES, family, "live-sst-files-size", "live-blob-file-size");
         addProperties(EngineStatistic.WRITE_BUFFER_BYTES, family, "size-all-mem-tables");
-        values.merge(EngineStatistic.LEVEL0_FILES, Double.valueOf(db.getProperty(family, "rocksdb.num-files-at-level0")), Math::max);
+        values.merge(
+                EngineStatistic.LEVEL0_FILES,
+                Double.valueOf(db.getProperty(family, "rocksdb.num-files-at-level0")),
+                Math::max);
         Map<String, String> levels = db.getMapProperty(family, "rocksdb.cfstats");
         double written = number(levels, "compaction.Sum.WriteGB") + number(levels, "compaction.Sum.WblobGB");
         add(EngineStatistic.FILE_WRITTEN_BYTES, Math.rint(written * GIBIBYTE));
     }
 
-    private void addProperties(EngineStatistic statistic, ColumnFamilyHandle family, String... names) throws RocksDBException {
+    private void addProperties(EngineStatistic statistic, ColumnFamilyHandle family, String... names)
+            throws RocksDBException {
         for (String name : names) {
             add(statistic, (double) db.getLongProperty(family, "rocksdb." + name));
         }

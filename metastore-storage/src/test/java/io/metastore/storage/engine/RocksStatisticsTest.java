@@ -1,16 +1,17 @@
 package io.metastore.storage.engine;
 
-import org.rocksdb.MutableDBOptions;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.within;
+
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.MutableDBOptions;
 import org.rocksdb.RocksDBException;
 
 @Timeout(60)
@@ -49,7 +50,8 @@ class RocksStatisticsTest {
             double misses = value(database, EngineStatistic.BLOCK_CACHE_MISSES);
 
             for (int i = 0; i < 3; i++) {
-                assertThat(database.db.get(database.family(Bucket.REV), new byte[] {7})).isNotNull();
+                assertThat(database.db.get(database.family(Bucket.REV), new byte[] {7}))
+                        .isNotNull();
             }
 
             assertThat(value(database, EngineStatistic.BLOCK_CACHE_MISSES)).isEqualTo(misses + 1);
@@ -65,14 +67,20 @@ class RocksStatisticsTest {
             assertThat(value(database, EngineStatistic.WRITE_STALL_SECONDS)).isZero();
             database.db.pauseBackgroundWork();
             try {
-                database.db.setOptions(database.family(Bucket.REV), MutableColumnFamilyOptions.builder()
-                        .setLevel0FileNumCompactionTrigger(2).setLevel0SlowdownWritesTrigger(2).build());
-                database.db.setDBOptions(MutableDBOptions.builder().setDelayedWriteRate(4 * MIB).build());
-writeMebibyte(database, Bucket.REV, 8);
+                database.db.setOptions(
+                        database.family(Bucket.REV),
+                        MutableColumnFamilyOptions.builder()
+                                .setLevel0FileNumCompactionTrigger(2)
+                                .setLevel0SlowdownWritesTrigger(2)
+                                .build());
+                database.db.setDBOptions(
+                        MutableDBOptions.builder().setDelayedWriteRate(4 * MIB).build());
+                writeMebibyte(database, Bucket.REV, 8);
 
                 assertThat(value(database, EngineStatistic.WRITE_STALLED)).isOne();
                 assertThat(value(database, EngineStatistic.WRITE_STALL_SECONDS)).isStrictlyBetween(0.0, 60.0);
-                assertThat(value(database, EngineStatistic.PENDING_COMPACTION_BYTES)).isGreaterThan(2 * MIB);
+                assertThat(value(database, EngineStatistic.PENDING_COMPACTION_BYTES))
+                        .isGreaterThan(2 * MIB);
             } finally {
                 database.db.continueBackgroundWork();
             }
@@ -83,7 +91,8 @@ writeMebibyte(database, Bucket.REV, 8);
     void rateLimitAppliesToCompactionsButNotToFlushesOrReads() throws Exception {
         try (RocksDatabase database = RocksDatabase.open(directory, CONFIG)) {
             writeTwoFiles(database);
-            assertThat(database.db.get(database.family(Bucket.REV), new byte[] {7})).isNotNull();
+            assertThat(database.db.get(database.family(Bucket.REV), new byte[] {7}))
+                    .isNotNull();
             assertThat(database.compactionLimiter.getTotalBytesThrough()).isLessThan(MIB / 64);
 
             database.compact(() -> Long.MAX_VALUE);

@@ -1,21 +1,21 @@
 package io.metastore.raft.internal.workaround;
 
-import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
-import com.google.protobuf.GeneratedMessage;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.logging.Filter;
-import java.util.logging.Level;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.util.ByteBufferCollector;
+import com.google.protobuf.GeneratedMessage;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Filter;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 
 class JraftGlobalsTest {
@@ -45,14 +45,17 @@ class JraftGlobalsTest {
         });
         try (URLClassLoader loader = freshLoader()) {
             byte[] ping = PingRequest.newBuilder().setSendTimestamp(1).build().toByteArray();
-            loader.loadClass(PingRequest.class.getName()).getMethod("parseFrom", byte[].class).invoke(null, ping);
+            loader.loadClass(PingRequest.class.getName())
+                    .getMethod("parseFrom", byte[].class)
+                    .invoke(null, ping);
         } finally {
             log.setFilter(filter);
         }
 
         assertThat(warnings).isNotEmpty().noneMatch(filter::isLoggable);
         String aboutTheHost = warnings.get(0).getMessage().replace("com.alipay", "org.example");
-        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, aboutTheHost))).isTrue();
+        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, aboutTheHost)))
+                .isTrue();
     }
 
     private static URLClassLoader freshLoader() throws Exception {

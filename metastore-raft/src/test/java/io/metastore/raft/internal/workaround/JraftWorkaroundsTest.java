@@ -1,14 +1,5 @@
 package io.metastore.raft.internal.workaround;
 
-import java.util.concurrent.ScheduledFuture;
-import java.io.IOException;
-import java.util.Iterator;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import io.metastore.raft.PeerTransport;
-import io.metastore.raft.SnapshotWork;
 import static io.metastore.raft.LocalGroup.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,15 +12,24 @@ import com.alipay.sofa.jraft.util.Utils;
 import io.metastore.raft.CommittedEntry;
 import io.metastore.raft.CounterMachine;
 import io.metastore.raft.LocalGroup;
+import io.metastore.raft.PeerTransport;
 import io.metastore.raft.RaftMembers;
 import io.metastore.raft.RaftNode;
+import io.metastore.raft.SnapshotWork;
 import io.metastore.raft.internal.runtime.PeerIds;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -105,9 +105,10 @@ class JraftWorkaroundsTest {
                 long applied = node.appliedIndex();
 
                 node.replaceSnapshot(() -> {
-                    group.node(group.awaitLeader()).propose(new CounterMachine.Add(0));
-                    eventually("the no-op", () -> node.appliedIndex() > applied);
-                }).get();
+                            group.node(group.awaitLeader()).propose(new CounterMachine.Add(0));
+                            eventually("the no-op", () -> node.appliedIndex() > applied);
+                        })
+                        .get();
 
                 assertThat(saves).hasValue(before + 1);
             }

@@ -1,8 +1,5 @@
 package io.metastore.server.backup;
 
-import static io.metastore.server.backup.SnapshotCommand.text;
-
-import com.google.common.base.Splitter;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -16,30 +13,24 @@ import io.grpc.stub.MetadataUtils;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthenticateRequest;
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.value.HostPort;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /** A connection to a MetaStore or etcd cluster, configured by etcdctl's options. Not thread-safe. */
 public final class ClusterClient implements AutoCloseable {
     private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-    private static final String DEFAULT_ENDPOINT = "127.0.0.1:2379";
     private static final long LOGIN_SECONDS = 20;
     /** Keepalive pings detect a dead host, which never closes its connections. */
     private static final long KEEPALIVE_SECONDS = 30;
@@ -47,8 +38,7 @@ public final class ClusterClient implements AutoCloseable {
     private static final int ATTEMPTS = 10;
     private static final long RETRY_MILLIS = 500;
 
-    private final ParseResult options;
-    private final Map<String, String> environment;
+    private final ConnectionOptions options;
     private final List<String> endpoints;
     private final AuthenticateRequest login;
     private int current;
@@ -56,40 +46,17 @@ public final class ClusterClient implements AutoCloseable {
     private @Nullable Channel authenticated;
 
     /** @param environment its {@code ETCDCTL_} variables replace missing options */
-    public ClusterClient(ParseResult options, Map<String, String> environment) {
-        this.options = options;
-        this.environment = environment;
-        String listed = setting("endpoints");
-        endpoints = Splitter.on(',').trimResults().splitToList(listed.isEmpty() ? DEFAULT_ENDPOINT : listed);
-        String user = setting("user");
-        String password = setting("password");
-        if (!user.isEmpty() && password.isEmpty() && !options.hasMatchedOption("--password")) {
-            int colon = user.indexOf(':');
-            if (colon < 0) {
-                throw new CommandLine.ParameterException(
-                        options.commandSpec().commandLine(),
-                        "a password is required: use --user name:password or --password");
-            }
-            password = user.substring(colon + 1);
-            user = user.substring(0, colon);
-        }
+    public ClusterClient(ParseResult flags, Map<String, String> environment) {
+        options = new ConnectionOptions(flags, environment);
+        endpoints = options.endpoints();
         login = AuthenticateRequest.newBuilder()
-                .setName(user)
-                .setPassword(password)
+                .setName(options.user())
+                .setPassword(options.password())
                 .build();
     }
 
     public static CommandSpec addOptions(CommandSpec command, String endpointsDescription) {
-        return command.addOption(text("--endpoints", null, endpointsDescription, DEFAULT_ENDPOINT))
-                .addOption(text("--user", null, "name:password, if auth is enabled.", ""))
-                .addOption(text("--password", null, "Password, if --user gives only the name.", ""))
-                .addOption(text("--cacert", null, "CA bundle that verifies the member's certificate.", ""))
-                .addOption(text("--cert", null, "Client certificate file.", ""))
-                .addOption(text("--key", null, "Client private key file.", ""))
-                .addOption(OptionSpec.builder("--insecure-skip-tls-verify")
-                        .type(boolean.class)
-                        .description("Accept any server certificate.")
-                        .build());
+        return ConnectionOptions.addTo(command, endpointsDescription);
     }
 
     List<String> endpoints() {
@@ -143,20 +110,15 @@ public final class ClusterClient implements AutoCloseable {
         return authenticated;
     }
 
-    private String setting(String name) {
-        String variable = "ETCDCTL_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
-        return options.<Object>matchedOptionValue("--" + name, environment.getOrDefault(variable, ""))
-                .toString();
-    }
-
     private ManagedChannel connect(String endpoint) throws IOException {
         URI url;
         try {
-            // As in etcdctl, TLS files imply TLS for an endpoint without a scheme.
-            String scheme = setting("cacert").isEmpty() && setting("cert").isEmpty() ? "http://" : "https://";
-            url = new URI(endpoint.contains("://") ? endpoint : scheme + endpoint);
+            url = new URI(options.urlOf(endpoint));
         } catch (URISyntaxException malformed) {
             throw new IOException("invalid client URL: " + endpoint, malformed);
+        }
+        if (!"http".equals(url.getScheme()) && !"https".equals(url.getScheme())) {
+            throw new IOException("invalid client URL: " + endpoint + ": the scheme must be http or https");
         }
         HostPort address = HostPort.of(url).orElseThrow(() -> new IOException("invalid client URL: " + endpoint));
         NettyChannelBuilder channel = NettyChannelBuilder.forAddress(address.host(), address.port())
@@ -170,18 +132,9 @@ public final class ClusterClient implements AutoCloseable {
 
     private SslContext tls() throws IOException {
         try {
-            SslContextBuilder tls = GrpcSslContexts.forClient();
-            if (Boolean.parseBoolean(setting("insecure-skip-tls-verify"))) {
-                tls.trustManager(InsecureTrustManagerFactory.INSTANCE);
-            } else if (!setting("cacert").isEmpty()) {
-                tls.trustManager(new File(setting("cacert")));
-            }
-            if (!setting("cert").isEmpty()) {
-                tls.keyManager(new File(setting("cert")), new File(setting("key")));
-            }
-            return tls.build();
+            return options.tls(GrpcSslContexts.forClient());
         } catch (IllegalArgumentException unusable) {
-            throw new IOException("--cacert, --cert or --key: " + unusable.getMessage(), unusable);
+            throw new IOException(unusable.getMessage(), unusable);
         }
     }
 

@@ -32,6 +32,10 @@ public final class OfflineCommand {
     public static final Set<String> NAMES = Set.of("defrag", "hashkv", "check-import");
 
     private static final Path ETCD_DATABASE = Path.of("member/snap/db");
+    private static final String DEFRAG_REMEDY =
+            "it needs no defragmentation; to free space, start it and run 'etcdctl compact'";
+    private static final String HASH_REMEDY =
+            "start it and run 'etcdctl endpoint hashkv', or hash a file from 'snapshot save'";
 
     private OfflineCommand() {}
 
@@ -43,7 +47,7 @@ public final class OfflineCommand {
                 return 0;
             }
             switch (command.commandSpec().name()) {
-                case "defrag" -> withMember(dataDir(command), StateMachine::defragment);
+                case "defrag" -> withMember(dataDir(command), DEFRAG_REMEDY, StateMachine::defragment);
                 case "hashkv" -> hashKv(command, out, Progress.onTerminal(err));
                 default -> checkImport(command, out);
             }
@@ -89,16 +93,21 @@ public final class OfflineCommand {
         Consumer<StateMachine> print = state -> out.print(format.print(state.hashKv(revision)));
         Path path = Path.of(command.matchedPositionalValue(0, "")).toAbsolutePath();
         if (Files.isDirectory(path)) {
-            withMember(path, print);
+            withMember(path, HASH_REMEDY, print);
         } else if (path.endsWith(ETCD_DATABASE) && !Files.exists(path)) { // the path that scripts for etcd pass
-            withMember(path.resolve("../../..").normalize(), print);
+            withMember(path.resolve("../../..").normalize(), HASH_REMEDY, print);
         } else {
             withSnapshot(path, progress, print);
         }
     }
 
-    private static void withMember(Path dataDir, Consumer<StateMachine> action) throws IOException, StartException {
+    private static void withMember(Path dataDir, String memoryEngineRemedy, Consumer<StateMachine> action)
+            throws IOException, StartException {
         if (!DataDirectory.belongsToEtcd(dataDir) && !Files.exists(dataDir.resolve("member/state"))) {
+            if (Files.isDirectory(dataDir.resolve("member/raft"))) {
+                throw new IOException("the member in " + dataDir + " has a Raft log but no database (member/state)."
+                        + " A member with --storage-engine=memory keeps none: " + memoryEngineRemedy);
+            }
             throw new IOException("there is no member database in " + dataDir);
         }
         try (DataDirectory data = DataDirectory.open(dataDir)) {

@@ -49,13 +49,18 @@ public final class SnapshotCommand {
 
     /** Runs the command and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
+        return run(arguments, System.getenv(), out, err);
+    }
+
+    /** Runs the command with the {@code ETCDCTL_} variables of the given environment. */
+    public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         try {
             ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
             if (command == null) {
                 return 0;
             }
             switch (command.commandSpec().name()) {
-                case "save" -> save(command, out, err);
+                case "save" -> save(command, environment, out, err);
                 case "status" -> status(command, out);
                 default -> restore(command, err);
             }
@@ -69,15 +74,19 @@ public final class SnapshotCommand {
         }
     }
 
-    private static void save(ParseResult asked, PrintStream out, PrintStream err) throws BadArguments, IOException {
-        List<String> files = asked.matchedPositionalValue(0, List.of());
+    private static void save(ParseResult options, Map<String, String> environment, PrintStream out, PrintStream err)
+            throws BadArguments, IOException {
+        List<String> files = options.matchedPositionalValue(0, List.of());
         if (files.size() != 1) {
             throw new BadArguments("snapshot save expects one argument <filename>");
         }
-        ClusterClient client = new ClusterClient(asked, Map.of());
+        ClusterClient client = new ClusterClient(options, environment);
         if (client.endpoints().size() > 1) {
-            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
-                    .formatted(String.join(" ", client.endpoints())));
+            String source = options.hasMatchedOption("--endpoints")
+                    ? ""
+                    : " (from ETCDCTL_ENDPOINTS; select one with --endpoints)";
+            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]%s"
+                    .formatted(String.join(" ", client.endpoints()), source));
         }
         String version = new SnapshotSave(client, Progress.onTerminal(err)).to(Path.of(files.get(0)));
         out.println("Snapshot saved at " + files.get(0));
@@ -86,9 +95,9 @@ public final class SnapshotCommand {
         }
     }
 
-    private static void status(ParseResult asked, PrintStream out) throws BadArguments, IOException {
-        Path file = fileOf(asked, "stat");
-        StatusFormat format = StatusFormat.named(asked.matchedOptionValue("--write-out", "simple"))
+    private static void status(ParseResult options, PrintStream out) throws BadArguments, IOException {
+        Path file = fileOf(options, "stat");
+        StatusFormat format = StatusFormat.named(options.matchedOptionValue("--write-out", "simple"))
                 .orElseThrow(() -> new BadArguments("unsupported output format"));
         try (BoltFile database = BoltFile.open(file)) {
             out.print(format.print(statusOf(database)));
@@ -104,31 +113,31 @@ public final class SnapshotCommand {
         }
     }
 
-    private static void restore(ParseResult asked, PrintStream err)
+    private static void restore(ParseResult options, PrintStream err)
             throws BadArguments, IOException, ConfigException, StartException {
         Progress progress = Progress.onTerminal(err);
-        List<String> sources = asked.matchedPositionalValue(0, List.of());
+        List<String> sources = options.matchedPositionalValue(0, List.of());
         if (sources.size() != 1 || !sources.get(0).contains("://")) {
-            Path file = fileOf(asked, "open");
-            RestoreOptions.restore(asked, progress, staging -> file);
+            Path file = fileOf(options, "open");
+            RestoreOptions.restore(options, progress, staging -> file);
             return;
         }
-        try (StorageOptions storage = new StorageOptions(asked)) {
+        try (StorageOptions storage = new StorageOptions(options)) {
             Location object = storage.open(sources.get(0));
             if (object.name().isEmpty() || !object.exists() || object.size() == 0) {
                 throw new IOException(
                         "no snapshot at " + object + "; for a continuous backup, use 'metastore backup restore'");
             }
-            RestoreOptions.restore(asked, progress, staging -> LocalCopy.of(object, staging, progress)
+            RestoreOptions.restore(options, progress, staging -> LocalCopy.of(object, staging, progress)
                     .path());
         }
     }
 
-    private static Path fileOf(ParseResult asked, String operation) throws BadArguments, IOException {
-        List<String> files = asked.matchedPositionalValue(0, List.of());
+    private static Path fileOf(ParseResult options, String operation) throws BadArguments, IOException {
+        List<String> files = options.matchedPositionalValue(0, List.of());
         if (files.size() != 1) {
             throw new BadArguments("snapshot %s requires exactly one argument"
-                    .formatted(asked.commandSpec().name()));
+                    .formatted(options.commandSpec().name()));
         }
         Path file = Path.of(files.get(0));
         if (!Files.exists(file)) {

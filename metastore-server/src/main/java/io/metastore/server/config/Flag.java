@@ -467,7 +467,8 @@ public enum Flag {
             UINT,
             "memory-budget",
             "0",
-            "Memory limit of this member in bytes; 0 uses the container limit or RAM, or the heap size if embedded."),
+            "Memory limit of this member in bytes; 0 uses the container limit or RAM, or the heap size if embedded."
+                    + " The embedded MetaStore class defaults to 256 MiB."),
     STORAGE_CACHE_BYTES(
             METASTORE,
             UINT,
@@ -563,7 +564,12 @@ public enum Flag {
             "max-concurrent-requests",
             "0",
             "Maximum unary requests in flight; further ones are refused. 0 leaves it to the memory budget."),
-    MAX_LEASES(METASTORE, UINT, "max-leases", "1000000", "Maximum number of leases; 0 is unlimited."),
+    MAX_LEASES(
+            METASTORE,
+            UINT,
+            "max-leases",
+            "1000000",
+            "Maximum number of leases; 0 leaves only the limit that the smallest member's memory sets."),
     MAX_WRONG_PASSWORDS(
             METASTORE,
             UINT,

@@ -164,6 +164,9 @@ class StatsTest {
 
     @Test
     void commandAuthenticatesAsTheGivenUser() throws Exception {
+        assertThat(command("prefixes", "--user=root:any"))
+                .as("while auth is off")
+                .startsWith("0 revision: ");
         new AuthFixture(network).setUp().enable();
 
         assertThat(command("prefixes")).isEqualTo("1 Error: etcdserver: user name is empty\n");
@@ -196,8 +199,8 @@ class StatsTest {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream print = new PrintStream(output, true, UTF_8);
 
-        assertThat(StatsCommand.run(List.of("--help"), print, print)).isZero();
-        assertThat(StatsCommand.run(List.of("clients", "--endpoint=127.0.0.1:1"), print, print))
+        assertThat(StatsCommand.run(List.of("--help"), Map.of(), print, print)).isZero();
+        assertThat(StatsCommand.run(List.of("clients", "--endpoint=127.0.0.1:1"), Map.of(), print, print))
                 .isEqualTo(1);
 
         assertThat(output.toString(UTF_8))
@@ -205,7 +208,7 @@ class StatsTest {
                 .endsWith("Error: cannot connect to a member at http://127.0.0.1:1 (--endpoint)\n");
     }
 
-    /** Exit code and all that it prints. */
+    /** Returns the exit code and the output. */
     private String command(String report, String... options) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream print = new PrintStream(output, true, UTF_8);
@@ -214,7 +217,7 @@ class StatsTest {
                 "--endpoint",
                 "http://" + member.server().clientEndpoints().get(0)));
         arguments.addAll(Arrays.asList(options));
-        int code = StatsCommand.run(arguments, print, print);
+        int code = StatsCommand.run(arguments, Map.of(), print, print);
         return code + " " + output.toString(UTF_8);
     }
 }

@@ -2,12 +2,13 @@ package io.metastore.server.diagnostics.stats;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.metastore.api.EtcdError;
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.json.JsonText;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.ConnectException;
@@ -19,11 +20,11 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -41,7 +42,6 @@ public final class StatsCommand {
 
     private static final int EXIT_ERROR = 1;
     private static final int EXIT_BAD_ARGUMENTS = 128;
-    private static final String DEFAULT_ENDPOINT = "http://127.0.0.1:2379";
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Pattern TOKEN = Pattern.compile("\"token\":\"([^\"]*)\"");
@@ -69,10 +69,15 @@ public final class StatsCommand {
 
     /** Runs the command and returns its exit code. */
     public static int run(List<String> arguments, PrintStream out, PrintStream err) {
+        return run(arguments, System.getenv(), out, err);
+    }
+
+    /** Runs the command with the {@code ETCDCTL_} variables of the given environment. */
+    public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         try {
             ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
             if (command != null) {
-                out.print(ask(command));
+                out.print(fetch(command, new ConnectionOptions(command, environment), err));
             }
             return 0;
         } catch (CommandLine.ParameterException | IllegalArgumentException wrong) {
@@ -87,61 +92,59 @@ public final class StatsCommand {
         }
     }
 
-    private static String ask(ParseResult asked) throws IOException, InterruptedException {
-        String endpoint = asked.matchedOptionValue("--endpoint", DEFAULT_ENDPOINT);
-        String base = (endpoint.contains("://") ? endpoint : "http://" + endpoint).replaceFirst("/+$", "");
+    private static String fetch(ParseResult command, ConnectionOptions connection, PrintStream err)
+            throws IOException, InterruptedException {
+        String base = connection.urlOf(connection.endpoints().get(0)).replaceFirst("/+$", "");
+        if (connection.endpoints().size() > 1) {
+            err.println("Statistics of " + base + "; select another member with --endpoint");
+        }
         try {
-            return ask(asked, base);
+            return fetchFrom(base, command, connection);
         } catch (ConnectException refused) {
             // The JDK's exception has no message.
             throw new IOException("cannot connect to a member at " + base + " (--endpoint)", refused);
         }
     }
 
-    private static String ask(ParseResult asked, String base) throws IOException, InterruptedException {
-        HttpClient client = client(asked, base.startsWith("https://"));
+    private static String fetchFrom(String base, ParseResult command, ConnectionOptions connection)
+            throws IOException, InterruptedException {
+        HttpClient client = client(connection, base.startsWith("https://"));
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(
-                        base + "/metastore/stats/" + asked.commandSpec().name() + "?" + query(asked)))
+                        base + "/metastore/stats/" + command.commandSpec().name() + "?" + query(command)))
                 .timeout(TIMEOUT);
-        String user = asked.matchedOptionValue("--user", "");
-        if (!user.isEmpty()) {
-            request.header("Authorization", token(client, base, user, asked.matchedOptionValue("--password", null)));
+        if (!connection.user().isEmpty()) {
+            logIn(client, base, connection).ifPresent(token -> request.header("Authorization", token));
         }
         return bodyOf(client.send(request.build(), HttpResponse.BodyHandlers.ofString(UTF_8)));
     }
 
-    private static String query(ParseResult asked) {
-        String format = asked.matchedOptionValue("--write-out", "text");
+    private static String query(ParseResult command) {
+        String format = command.matchedOptionValue("--write-out", "text");
         return "format=" + URLEncoder.encode(format, UTF_8)
-                + REPORTS.getOrDefault(asked.commandSpec().name(), Map.of()).keySet().stream()
-                        .filter(name -> asked.hasMatchedOption("--" + name))
-                        .map(name ->
-                                "&" + name + "=" + URLEncoder.encode(asked.matchedOptionValue("--" + name, ""), UTF_8))
+                + REPORTS.getOrDefault(command.commandSpec().name(), Map.of()).keySet().stream()
+                        .filter(name -> command.hasMatchedOption("--" + name))
+                        .map(name -> "&" + name + "="
+                                + URLEncoder.encode(command.matchedOptionValue("--" + name, ""), UTF_8))
                         .collect(Collectors.joining());
     }
 
-    private static String token(HttpClient client, String base, String user, @Nullable String password)
+    /** Returns the token, or empty if auth is disabled. */
+    private static Optional<String> logIn(HttpClient client, String base, ConnectionOptions connection)
             throws IOException, InterruptedException {
-        int colon = user.indexOf(':');
-        String name = password == null && colon >= 0 ? user.substring(0, colon) : user;
-        String secret = password;
-        if (secret == null && colon >= 0) {
-            secret = user.substring(colon + 1);
-        }
-        if (secret == null) {
-            throw new IllegalArgumentException("a password is required: use --user name:password or --password");
-        }
         HttpRequest request = HttpRequest.newBuilder(URI.create(base + "/v3/auth/authenticate"))
                 .timeout(TIMEOUT)
-                .POST(HttpRequest.BodyPublishers.ofString(
-                        "{\"name\":%s,\"password\":%s}".formatted(JsonText.quote(name), JsonText.quote(secret))))
+                .POST(HttpRequest.BodyPublishers.ofString("{\"name\":%s,\"password\":%s}"
+                        .formatted(JsonText.quote(connection.user()), JsonText.quote(connection.password()))))
                 .build();
-        String answer = bodyOf(client.send(request, HttpResponse.BodyHandlers.ofString(UTF_8)));
-        Matcher token = TOKEN.matcher(answer);
+        HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString(UTF_8));
+        if (response.body().contains(EtcdError.AUTH_NOT_ENABLED.text())) {
+            return Optional.empty(); // as in etcd's clients
+        }
+        Matcher token = TOKEN.matcher(bodyOf(response));
         if (!token.find()) {
             throw new IOException("no token in the member's response");
         }
-        return token.group(1);
+        return Optional.of(token.group(1));
     }
 
     private static String bodyOf(HttpResponse<String> response) throws IOException {
@@ -155,21 +158,13 @@ public final class StatsCommand {
                         : response.statusCode() + " " + response.body().strip());
     }
 
-    private static HttpClient client(ParseResult asked, boolean tls) throws IOException {
+    private static HttpClient client(ConnectionOptions connection, boolean tls) throws IOException {
         HttpClient.Builder client =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT_TIMEOUT);
         if (tls) {
             // The JDK's HTTP client requires the JDK provider.
             SslContextBuilder context = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
-            String authorities = asked.matchedOptionValue("--cacert", "");
-            String certificate = asked.matchedOptionValue("--cert", "");
-            if (!authorities.isEmpty()) {
-                context.trustManager(new File(authorities));
-            }
-            if (!certificate.isEmpty()) {
-                context.keyManager(new File(certificate), new File(asked.matchedOptionValue("--key", "")));
-            }
-            if (context.build() instanceof JdkSslContext jdk) {
+            if (connection.tls(context) instanceof JdkSslContext jdk) {
                 client.sslContext(jdk.context());
             }
         }
@@ -190,13 +185,8 @@ public final class StatsCommand {
         spec.usageMessage().description(description);
         new TreeMap<>(REPORTS.getOrDefault(name, Map.of()))
                 .forEach((option, meaning) -> spec.addOption(text("--" + option, meaning)));
-        return spec.addOption(text("--endpoint", "Client URL of the member (default " + DEFAULT_ENDPOINT + ")."))
+        return ConnectionOptions.addTo(spec, "Client URL of the member.")
                 .addOption(text("--write-out", "Output format: 'text' or 'json'."))
-                .addOption(text("--user", "name:password of a user with the root role, if auth is enabled."))
-                .addOption(text("--password", "Password, if --user gives only the name."))
-                .addOption(text("--cacert", "CA bundle that verifies the member's certificate."))
-                .addOption(text("--cert", "Client certificate file."))
-                .addOption(text("--key", "Client private key file."))
                 .addOption(Subcommands.helpOption());
     }
 

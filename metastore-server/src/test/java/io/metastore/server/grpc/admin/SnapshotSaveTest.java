@@ -126,11 +126,11 @@ class SnapshotSaveTest {
         return run(arguments.toArray(String[]::new));
     }
 
-    /** Exit code and all that it prints. */
+    /** Returns the exit code and the output. */
     private static String run(String... arguments) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream print = new PrintStream(output, true, UTF_8);
-        int code = SnapshotCommand.run(List.of(arguments), print, print);
+        int code = SnapshotCommand.run(List.of(arguments), Map.of(), print, print);
         return code + " " + output.toString(UTF_8);
     }
 }

@@ -1,0 +1,151 @@
+package io.metastore.server.grpc.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.metastore.server.backup.SnapshotCommand;
+import io.metastore.server.config.Flag;
+import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.diagnostics.stats.StatsCommand;
+import io.metastore.server.grpc.EmbeddedMember;
+import io.metastore.server.grpc.auth.AuthFixture;
+import io.metastore.server.tls.TestCa;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Connection flags and ETCDCTL_ variables of the subcommands, against a member with mutual TLS and auth. */
+@Timeout(60)
+@Tag("member")
+class CommandConnectionTest {
+    private static final String ROOT = "root:" + AuthFixture.ROOT_PASSWORD;
+
+    @TempDir
+    static Path directory;
+
+    private static EmbeddedMember member;
+    private static TestCa ca;
+    private static TestCa otherCa;
+    private static TestCa.Issued client;
+    private static String endpoint;
+
+    private final Map<String, String> environment = new HashMap<>(Map.of(
+            "ETCDCTL_ENDPOINTS", endpoint,
+            "ETCDCTL_CACERT", ca.certificate().toString(),
+            "ETCDCTL_CERT", client.certificate().toString(),
+            "ETCDCTL_KEY", client.key().toString(),
+            "ETCDCTL_USER", ROOT));
+
+    enum Command {
+        STATS,
+        SNAPSHOT_SAVE
+    }
+
+    @BeforeAll
+    static void start() throws Exception {
+        ca = new TestCa(directory, "ca");
+        otherCa = new TestCa(directory, "other-ca");
+        client = ca.issue("client");
+        TestCa.Issued server = ca.issue("server");
+        member = EmbeddedMember.start(
+                directory.resolve("data"),
+                StorageEngine.MEMORY,
+                Map.of(
+                        Flag.LISTEN_CLIENT_URLS,
+                        "https://127.0.0.1:0",
+                        Flag.ADVERTISE_CLIENT_URLS,
+                        "https://127.0.0.1:0",
+                        Flag.CERT_FILE,
+                        server.certificate().toString(),
+                        Flag.KEY_FILE,
+                        server.key().toString(),
+                        Flag.CLIENT_CERT_AUTH,
+                        "true",
+                        Flag.TRUSTED_CA_FILE,
+                        ca.certificate().toString()));
+        endpoint = member.server().clientEndpoints().get(0);
+        new AuthFixture(member.channel()).setUp().enable();
+    }
+
+    @AfterAll
+    static void stop() {
+        member.close();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void variablesReplaceMissingFlags(Command command) {
+        assertThat(run(command)).startsWith("0 ");
+
+        environment.put("ETCDCTL_PASSWORD", AuthFixture.ALICE_PASSWORD);
+        assertThat(run(command, "--user=alice")).isEqualTo("1 Error: etcdserver: permission denied\n");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void flagsOverrideVariablesAndImplyTls(Command command) {
+        environment.replaceAll((name, value) -> "not valid");
+        environment.put("ETCDCTL_PASSWORD", "wrong");
+
+        assertThat(run(
+                        command,
+                        "--endpoint=" + endpoint,
+                        "--cacert=" + ca.certificate(),
+                        "--cert=" + client.certificate(),
+                        "--key=" + client.key(),
+                        "--user=" + ROOT))
+                .startsWith("0 ");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void skipVerifyVariableDoesNotOverrideAnExplicitCa(Command command) {
+        environment.remove("ETCDCTL_CACERT");
+        environment.put("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", "1");
+
+        assertThat(run(command)).startsWith("0 ");
+        assertThat(run(command, "--cacert=" + otherCa.certificate())).startsWith("1 Error: ");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void misspelledSchemeDoesNotFallBackToPlaintext(Command command) {
+        assertThat(run(command, "--endpoints=HTTPS://" + endpoint)).startsWith("0 ");
+        assertThat(run(command, "--endpoints=htps://" + endpoint)).contains("Error: invalid ", "htps");
+    }
+
+    @Test
+    void statsUsesTheFirstOfSeveralEndpointsAndSnapshotSaveRejectsThem() {
+        environment.put("ETCDCTL_ENDPOINTS", endpoint + ",not valid");
+
+        assertThat(run(Command.STATS)).startsWith("0 Statistics of https://" + endpoint + ";");
+        assertThat(run(Command.SNAPSHOT_SAVE)).startsWith("128 Error: ").contains("from ETCDCTL_ENDPOINTS");
+    }
+
+    /** Returns the exit code and the output. */
+    private String run(Command command, String... flags) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, UTF_8);
+        List<String> arguments = new ArrayList<>(
+                command == Command.STATS
+                        ? List.of("prefixes")
+                        : List.of("save", directory.resolve("saved.db").toString()));
+        arguments.addAll(List.of(flags));
+        int code = command == Command.STATS
+                ? StatsCommand.run(arguments, environment, out, out)
+                : SnapshotCommand.run(arguments, environment, out, out);
+        return code + " " + output.toString(UTF_8);
+    }
+}

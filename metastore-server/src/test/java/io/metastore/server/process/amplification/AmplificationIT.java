@@ -35,6 +35,9 @@ class AmplificationIT {
     private static final long SEED = Long.getLong("amplification.seed", SECONDS == 0 ? 1 : System.nanoTime());
     private static final String QUOTA = "--quota-backend-bytes=" + (1L << 40);
 
+    /** The TTL of a lease that is renewed during its round and then expires. */
+    private static final long SHORT_TTL_SECONDS = 15;
+
     private enum Fault {
         KILL_WHILE_APPLYING,
         PAUSE,
@@ -77,14 +80,19 @@ class AmplificationIT {
     private void run(int number, ProcessCluster cluster, ProcessMember reference) throws Exception {
         Round round = Round.random(number, random);
         Fault fault = Fault.values()[number % Fault.values().length];
+        // Shapes, faults and expiry have coprime periods, so that a long run has every combination.
+        boolean expires = number % 5 == 1 || number % 5 == 2;
         int target = random.nextInt(3);
         ProcessMember victim = cluster.member((target + random.nextInt(1, 3)) % 3);
-        System.out.printf("%s through m%d, %s %s%n", round, target + 1, fault, victim.memberName());
+        System.out.printf(
+                "%s through m%d, %s %s, expires=%b%n", round, target + 1, fault, victim.memberName(), expires);
         try (Client ours = new Client(cluster.member(target));
                 Client etcd = new Client(reference)) {
             for (Client client : List.of(ours, etcd)) {
-                client.grant(round.lease());
-                client.grant(round.otherLease());
+                for (long lease : List.of(round.lease(), round.otherLease())) {
+                    client.grant(lease, expires && lease == round.largerLease() ? SHORT_TTL_SECONDS : 3600);
+                }
+                client.keepAlive(round.largerLease());
             }
             if (fault == Fault.DOWN) {
                 kill(victim);
@@ -94,7 +102,7 @@ class AmplificationIT {
             var events = ours.watch(round, prevKv);
             var expectedEvents = etcd.watch(round, prevKv);
 
-            long beforeRevocation = amplify(round, fault, victim, ours, etcd);
+            long beforeRevocation = amplify(round, expires, fault, victim, ours, etcd);
 
             assertThat(events.get(2, TimeUnit.MINUTES)).as("events").isEqualTo(expectedEvents.get(2, TimeUnit.MINUTES));
             assertSameState(cluster, etcd, round, beforeRevocation);
@@ -104,14 +112,15 @@ class AmplificationIT {
     }
 
     /** Runs the large requests under the fault, and returns the last revision before the leases are revoked. */
-    private long amplify(Round round, Fault fault, ProcessMember victim, Client ours, Client etcd) {
+    private long amplify(Round round, boolean expires, Fault fault, ProcessMember victim, Client ours, Client etcd) {
         List<List<RequestOp>> requests = new ArrayList<>(List.of(round.move(random)));
-        if (random.nextInt(3) > 0) {
+        if (!expires && random.nextInt(4) > 0) {
             requests.add(round.delete(random));
         }
-        // Step 0 is large only if the values are. The step after the transactions is the revocation.
+        // Step 0 is large only if the values are. The step after the transactions is the revocation or expiry.
         int killStep = round.keysPerPage() == 1 ? random.nextInt(2) : 1;
-        Executor soon = CompletableFuture.delayedExecutor(random.nextInt(20, 400), TimeUnit.MILLISECONDS);
+        long delayMillis = random.nextInt(20, 400) + (expires && killStep == 1 ? 1000 * SHORT_TTL_SECONDS : 0);
+        Executor soon = CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS);
         CompletableFuture<Void> killed = CompletableFuture.completedFuture(null);
         if (fault == Fault.PAUSE) {
             victim.pause();
@@ -125,7 +134,13 @@ class AmplificationIT {
             }
         }
         long revision = etcd.revision();
+        assertThat(ours.revision()).as("revision while the leases are renewed").isEqualTo(revision);
+        ours.stopRenewing();
+        etcd.stopRenewing();
         for (Client client : List.of(ours, etcd)) {
+            if (expires) {
+                client.awaitExpiry(round.largerLease());
+            }
             client.revoke(round.lease());
             client.revoke(round.otherLease());
         }

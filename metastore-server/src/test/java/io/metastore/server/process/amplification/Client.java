@@ -3,9 +3,11 @@ package io.metastore.server.process.amplification;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
@@ -13,7 +15,9 @@ import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
+import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
@@ -30,6 +34,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -44,6 +50,7 @@ final class Client implements AutoCloseable {
 
     private final ProcessMember member;
     private final ManagedChannel channel;
+    private final ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
 
     Client(ProcessMember member) {
         this.member = member;
@@ -65,15 +72,44 @@ final class Client implements AutoCloseable {
         return response.getSucceeded() ? Optional.of(checksum.getValue()) : Optional.empty();
     }
 
-    void grant(long lease) {
-        var request = LeaseGrantRequest.newBuilder().setID(lease).setTTL(3600).build();
-        once(Status.Code.FAILED_PRECONDITION, () -> LeaseGrpc.newBlockingStub(channel)
-                .leaseGrant(request));
+    void grant(long lease, long ttlSeconds) {
+        var request =
+                LeaseGrantRequest.newBuilder().setID(lease).setTTL(ttlSeconds).build();
+        once(Status.Code.FAILED_PRECONDITION, () -> leases().leaseGrant(request));
+    }
+
+    /** Renews the lease until {@link #stopRenewing}. If it expires anyway, the data differ from the other server's. */
+    void keepAlive(long lease) {
+        var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
+        renewals.scheduleWithFixedDelay(
+                () -> ClientCalls.futureUnaryCall(
+                        channel.newCall(
+                                LeaseGrpc.getLeaseKeepAliveMethod(),
+                                CallOptions.DEFAULT.withDeadlineAfter(5, TimeUnit.SECONDS)),
+                        request),
+                0,
+                200,
+                TimeUnit.MILLISECONDS);
+    }
+
+    void stopRenewing() {
+        renewals.shutdownNow();
+    }
+
+    void awaitExpiry(long lease) {
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+        long start = System.nanoTime();
+        while (retry(() -> leases().leaseTimeToLive(request)).getGrantedTTL() > 0) {
+            assertThat(Duration.ofNanos(System.nanoTime() - start))
+                    .as("wait for expiry")
+                    .isLessThan(TIMEOUT);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+        }
     }
 
     void revoke(long lease) {
         var request = LeaseRevokeRequest.newBuilder().setID(lease).build();
-        once(Status.Code.NOT_FOUND, () -> LeaseGrpc.newBlockingStub(channel).leaseRevoke(request));
+        once(Status.Code.NOT_FOUND, () -> leases().leaseRevoke(request));
     }
 
     void compact(long revision) {
@@ -156,6 +192,10 @@ final class Client implements AutoCloseable {
         return KVGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
+    private LeaseGrpc.LeaseBlockingStub leases() {
+        return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
     /** @param repeated the error that shows that an earlier attempt took effect */
     private void once(Status.Code repeated, Supplier<?> call) {
         try {
@@ -173,6 +213,8 @@ final class Client implements AutoCloseable {
             } catch (StatusRuntimeException failure) {
                 String message = String.valueOf(failure.getMessage());
                 boolean retryable = failure.getStatus().getCode() == Status.Code.UNAVAILABLE
+                        || message.contains("context deadline exceeded")
+                        || message.contains("not a primary lessor")
                         || message.contains("too many requests")
                         || message.contains("trying to send message larger");
                 if (!retryable || !member.isAlive() || System.nanoTime() - start > TIMEOUT.toNanos()) {
@@ -185,6 +227,7 @@ final class Client implements AutoCloseable {
 
     @Override
     public void close() {
+        stopRenewing();
         channel.shutdownNow();
     }
 }

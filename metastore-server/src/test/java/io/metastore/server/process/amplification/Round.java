@@ -22,10 +22,11 @@ record Round(String prefix, long lease, int keys, int keyPadding, int valueBytes
     private static final int MAX_OPS = 100;
     private static final int LOAD_BYTES = 500_000;
 
+    /** Successive rounds cycle through long keys, large values, many keys and medium values. */
     static Round random(int number, Random random) {
         String prefix = "/" + number + "/";
         long lease = 2L * number + 1;
-        return switch (random.nextInt(4)) {
+        return switch ((number + 2) % 4) {
             case 0 -> new Round(prefix, lease, random.nextInt(80_000, 160_000), 0, random.nextInt(40));
             case 1 -> new Round(prefix, lease, random.nextInt(8_000, 16_000), 0, random.nextInt(3_000, 6_000));
             case 2 -> new Round(prefix, lease, random.nextInt(4_000, 8_000), random.nextInt(2_000, 6_000), 10);
@@ -35,6 +36,11 @@ record Round(String prefix, long lease, int keys, int keyPadding, int valueBytes
 
     long otherLease() {
         return lease + 1;
+    }
+
+    /** The lease that has the most keys after {@link #move}. */
+    long largerLease() {
+        return keys <= MAX_OPS ? otherLease() : lease;
     }
 
     ByteString start() {

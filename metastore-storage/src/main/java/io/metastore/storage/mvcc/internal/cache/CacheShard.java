@@ -196,6 +196,23 @@ final class CacheShard {
         }
     }
 
+    /** Like {@link #written}, but only drops the old version. */
+    void invalidate(byte[] key, int hash) {
+        stamps.incrementAndGet(stripe(hash));
+        lock.lock();
+        try {
+            int position = records.find(key, hash);
+            if (position != KeyedBytes.NONE) {
+                records.remove(position);
+            }
+            if (region != null) {
+                region.remove(hash);
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Drops a deleted key whose tombstone was erased. */
     void erased(byte[] key, int hash) {
         lock.lock();

@@ -142,6 +142,12 @@ public final class CurrentKeys {
         cache.written(head);
     }
 
+    /** Like {@link #written} for a large batch, whose versions would evict everything else from the cache. */
+    public void staged(KeyVersion head) {
+        lookedFor = null;
+        cache.invalidate(head.key());
+    }
+
     /**
      * Apply thread, after a snapshot restore.
      */

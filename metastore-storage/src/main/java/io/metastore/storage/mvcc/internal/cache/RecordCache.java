@@ -94,6 +94,12 @@ public final class RecordCache implements AutoCloseable {
         part(hash).written(head, hash, scratch);
     }
 
+    /** Like {@link #written}, but only drops the old version. */
+    void invalidate(Key key) {
+        int hash = KeyedBytes.hash(key.bytes());
+        part(hash).invalidate(key.bytes(), hash);
+    }
+
     /** Drops a deleted key whose tombstone was erased. */
     public void erased(Key key) {
         int hash = KeyedBytes.hash(key.bytes());

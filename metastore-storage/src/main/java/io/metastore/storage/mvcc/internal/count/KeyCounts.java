@@ -266,11 +266,16 @@ public final class KeyCounts {
 
     /** Takes over the creations and deletions of a staged chunk. They count from the next {@link #publish} on. */
     public void stage(List<LiveDelta> deltas) {
-        for (LiveDelta delta : deltas) {
-            Block block = blocks.blockOf(delta.key());
-            LiveDelta sum = staged.get(block);
-            staged.put(
-                    block, new LiveDelta(block.start, delta.revision(), delta.sign() + (sum == null ? 0 : sum.sign())));
+        int next = 0;
+        while (next < deltas.size()) {
+            Block block = blocks.blockOf(deltas.get(next).key());
+            KeyRange bounds = new KeyRange(block.start, blocks.endOf(block));
+            LiveDelta before = staged.get(block);
+            int sum = before == null ? 0 : before.sign();
+            do {
+                sum += deltas.get(next++).sign();
+            } while (next < deltas.size() && bounds.contains(deltas.get(next).key()));
+            staged.put(block, new LiveDelta(block.start, deltas.get(next - 1).revision(), sum));
         }
     }
 

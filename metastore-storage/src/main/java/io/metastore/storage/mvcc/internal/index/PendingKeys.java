@@ -5,7 +5,7 @@ import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -19,13 +19,11 @@ public final class PendingKeys {
     /** A version in the open batch, the one before it there, and whether the key was alive before the batch. */
     public record Version(KeyVersion head, @Nullable Version older, boolean wasAlive) {}
 
-    /**
-     * A map's table never shrinks, and each batch iterates over it three times. Few batches have
-     * more keys than this.
-     */
+    /** A map's table never shrinks, and each batch clears it. Few batches have more keys than this. */
     private static final int MAX_KEPT = 1 << 9;
 
-    private Map<Key, Version> versions = new HashMap<>();
+    // In the order of the changes, because a memtable takes the sorted keys of a range much faster.
+    private Map<Key, Version> versions = new LinkedHashMap<>();
     // Built on the batch's first range read.
     private @Nullable NavigableMap<Key, Version> sorted;
 
@@ -70,7 +68,7 @@ public final class PendingKeys {
 
     public void clear() {
         if (versions.size() > MAX_KEPT) {
-            versions = new HashMap<>();
+            versions = new LinkedHashMap<>();
         } else {
             versions.clear();
         }

@@ -116,7 +116,8 @@ public final class StoreState {
             rows.pin();
             staging.prepare(chunk, currentRevision);
             engine.write(chunk.target());
-            updateCaches(pending);
+            pending.all().forEach(version -> keys.staged(version.head()));
+            readCaches.index().apply(pending.all());
             counts.stage(deltas);
         } finally {
             writeLock.unlock();

@@ -203,7 +203,8 @@ public final class Services {
                         state.store(),
                         config.storageEngine() == ServerConfig.StorageEngine.MEMORY
                                 ? OptionalLong.of(parts.memory().engineBytes())
-                                : OptionalLong.empty()),
+                                : OptionalLong.empty(),
+                        config.maxRequestBytes()),
                 parts.access(),
                 config.maxTxnOps(),
                 calls,

@@ -1,5 +1,6 @@
 package io.metastore.server.memory;
 
+import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RequestOp;
@@ -8,78 +9,138 @@ import io.metastore.storage.mvcc.Head;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.state.Command;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 
 /**
  * Keeps {@code ignore_value} puts within the heap of the in-memory engine. Each stores its key's value again, so it
- * adds much more data than its request shows. Thread-safe.
+ * adds much more data than its request shows.
+ *
+ * <p>A value may grow before its copies are applied, so concurrent copies are charged at the maximum request size. If
+ * that does not fit, a command waits for the others, and is then judged by the current values. Thread-safe.
  */
 public final class ValueCopies {
+    private static final int MAX_WAITING = 4096;
+
+    /** A member reserves at most this fraction of the free heap, because its peers propose copies too. */
+    private static final int FREE_HEAP_DIVISOR = 4;
+
+    private record Waiter(Command command, long bytes, CompletableFuture<Void> turn) {}
+
     private final MvccStore store;
     private final OptionalLong engineBytes;
-    private final AtomicLong inFlightBytes = new AtomicLong();
+    private final long maxValueBytes;
+
+    // Guarded by this.
+    private final Queue<Waiter> waiting = new ArrayDeque<>();
+    private long inFlightBytes;
 
     /**
      * Creates the guard of one member.
      *
      * @param engineBytes the heap for data; empty for an engine on disk
      */
-    public ValueCopies(MvccStore store, OptionalLong engineBytes) {
+    public ValueCopies(MvccStore store, OptionalLong engineBytes, long maxValueBytes) {
         this.store = store;
         this.engineBytes = engineBytes;
+        this.maxValueBytes = maxValueBytes;
     }
 
-    /**
-     * Reserves the bytes that the command would copy now, and returns them for {@link #release}.
-     *
-     * @throws io.metastore.api.EtcdException NO_SPACE
-     */
-    public long reserve(Command command) {
-        long bytes = engineBytes.isEmpty() ? 0 : copiedBy(command);
-        if (bytes > 0 && inFlightBytes.addAndGet(bytes) + store.dbSize().inUse() > engineBytes.getAsLong()) {
-            release(bytes);
-            throw EtcdError.NO_SPACE.exception();
+    /** The bytes that {@link #reserve} takes for the command; 0 if it needs no reservation. */
+    public long charge(Command command) {
+        return engineBytes.isEmpty() ? 0 : copiedBy(command, key -> maxValueBytes);
+    }
+
+    /** Completes when the command may be proposed, or fails with NO_SPACE if its copies do not fit. */
+    public CompletableFuture<Void> reserve(Command command) {
+        Waiter waiter = new Waiter(command, charge(command), new CompletableFuture<>());
+        synchronized (this) {
+            if (waiting.size() == MAX_WAITING) {
+                return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
+            }
+            waiting.add(waiter);
         }
-        return bytes;
+        admit(0).forEach(Runnable::run);
+        return waiter.turn;
     }
 
+    /** Releases the charge of a command that was applied. */
     public void release(long bytes) {
         if (bytes > 0) {
-            inFlightBytes.addAndGet(-bytes);
+            admit(bytes).forEach(Runnable::run);
         }
     }
 
-    private long copiedBy(Command command) {
+    /** Releases the charge of a failed proposal, and rejects the waiting commands, which would time out one by one. */
+    public void abort(long bytes) {
+        if (bytes == 0) {
+            return;
+        }
+        List<Waiter> rejected;
+        synchronized (this) {
+            inFlightBytes -= bytes;
+            rejected = List.copyOf(waiting);
+            waiting.clear();
+        }
+        rejected.forEach(waiter -> waiter.turn.completeExceptionally(EtcdError.TOO_MANY_REQUESTS.exception()));
+    }
+
+    /** Returns the completions to run outside the lock. */
+    private synchronized List<Runnable> admit(long releasedBytes) {
+        inFlightBytes -= releasedBytes;
+        long free = engineBytes.orElseThrow() - store.dbSize().inUse();
+        List<Runnable> completions = new ArrayList<>();
+        while (!waiting.isEmpty()
+                && (inFlightBytes == 0 || inFlightBytes + waiting.element().bytes <= free / FREE_HEAP_DIVISOR)) {
+            Waiter next = waiting.remove();
+            try {
+                if (copiedBy(next.command, this::valueBytes) > free) {
+                    throw EtcdError.NO_SPACE.exception();
+                }
+                inFlightBytes += next.bytes;
+                completions.add(() -> next.turn.complete(null));
+            } catch (RuntimeException failure) {
+                completions.add(() -> next.turn.completeExceptionally(failure));
+            }
+        }
+        return completions;
+    }
+
+    private long valueBytes(ByteString key) {
+        return store.read(view -> {
+            Head head = view.head(Key.of(key));
+            return head == null ? 0 : head.value().size();
+        });
+    }
+
+    private static long copiedBy(Command command, ToLongFunction<ByteString> size) {
         if (command instanceof Command.Asked asked) {
-            return copiedBy(asked.command());
+            return copiedBy(asked.command(), size);
         }
         if (command instanceof Command.Txn txn) {
-            return copiedBy(txn.request());
+            return copiedBy(txn.request(), size);
         }
-        return command instanceof Command.Put put ? copiedBy(put.request()) : 0;
+        return command instanceof Command.Put put ? copiedBy(put.request(), size) : 0;
     }
 
-    private long copiedBy(TxnRequest txn) {
-        return Math.max(copiedBy(txn.getSuccessList()), copiedBy(txn.getFailureList()));
+    private static long copiedBy(TxnRequest txn, ToLongFunction<ByteString> size) {
+        return Math.max(copiedBy(txn.getSuccessList(), size), copiedBy(txn.getFailureList(), size));
     }
 
-    private long copiedBy(List<RequestOp> ops) {
+    private static long copiedBy(List<RequestOp> ops, ToLongFunction<ByteString> size) {
         long bytes = 0;
         for (RequestOp op : ops) {
-            bytes += op.hasRequestTxn() ? copiedBy(op.getRequestTxn()) : copiedBy(op.getRequestPut());
+            bytes += op.hasRequestTxn() ? copiedBy(op.getRequestTxn(), size) : copiedBy(op.getRequestPut(), size);
         }
         return bytes;
     }
 
-    private long copiedBy(PutRequest put) {
-        if (!put.getIgnoreValue()) {
-            return 0;
-        }
-        return store.read(view -> {
-            Head head = view.head(Key.of(put.getKey()));
-            return head == null ? 0 : head.value().size();
-        });
+    private static long copiedBy(PutRequest put, ToLongFunction<ByteString> size) {
+        return put.getIgnoreValue() ? size.applyAsLong(put.getKey()) : 0;
     }
 }

@@ -13,29 +13,57 @@ import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ValueCopiesTest {
+    private static final PutRequest PUT =
+            PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+    private static final Command COPY = new Command.Txn(TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestPut(PUT.toBuilder().setIgnoreValue(true)))
+            .build());
+
+    private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
+    private final ValueCopies copies = new ValueCopies(state.store(), OptionalLong.of(1_000_000), 100_000);
+
+    @AfterEach
+    void close() {
+        state.close();
+    }
+
+    private void apply(Command command) {
+        state.apply(command, state.appliedIndex() + 1, 1);
+        state.commit(state.appliedIndex() + 1, 1);
+    }
+
     @Test
-    void copiesInFlightCountTowardsTheEngineHeap() {
-        PutRequest.Builder put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
-        Command copy = new Command.Txn(TxnRequest.newBuilder()
-                .addFailure(RequestOp.newBuilder().setRequestPut(put.clone().setIgnoreValue(true)))
-                .build());
-        try (StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT)) {
-            state.apply(
-                    new Command.Put(
-                            put.setValue(ByteString.copyFrom(new byte[100_000])).build()),
-                    1,
-                    1);
-            state.commit(1, 1);
-            ValueCopies copies = new ValueCopies(state.store(), OptionalLong.of(250_000));
+    void copiesStayWithinTheHeapIfTheValueGrowsMeanwhile() {
+        apply(new Command.Put(PUT));
+        var turns = Stream.generate(() -> copies.reserve(COPY)).limit(50).toList();
+        assertThat(turns).filteredOn(CompletableFuture::isDone).hasSize(2);
+        apply(new Command.Put(
+                PUT.toBuilder().setValue(ByteString.copyFrom(new byte[100_000])).build()));
 
-            long first = copies.reserve(copy);
-            assertThatThrownBy(() -> copies.reserve(copy)).hasMessage(EtcdError.NO_SPACE.text());
-
-            copies.release(first);
-            assertThat(copies.reserve(copy)).isEqualTo(100_000);
+        for (var turn : turns) {
+            assertThat(turn).isDone();
+            if (!turn.isCompletedExceptionally()) {
+                apply(COPY);
+                copies.release(copies.charge(COPY));
+            }
         }
+
+        assertThat(state.dbSizeInUse()).isBetween(900_000L, 1_010_000L);
+        assertThatThrownBy(turns.get(49)::join).hasRootCauseMessage(EtcdError.NO_SPACE.text());
+    }
+
+    @Test
+    void failedProposalRejectsTheWaitingCommands() {
+        var turns = Stream.generate(() -> copies.reserve(COPY)).limit(3).toList();
+        copies.abort(copies.charge(COPY));
+
+        assertThat(turns.get(2)).isCompletedExceptionally();
+        assertThat(copies.reserve(COPY)).isCompleted();
     }
 }

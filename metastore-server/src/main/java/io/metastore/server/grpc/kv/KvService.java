@@ -157,7 +157,21 @@ public final class KvService {
     }
 
     private void propose(Command command, double deletion, Answer answer) {
-        Replying replying = new Replying(answer, copies.reserve(command));
+        Replying replying = new Replying(answer, copies.charge(command));
+        if (replying.copiedBytes == 0) {
+            proposeNow(command, deletion, replying);
+            return;
+        }
+        copies.reserve(command).whenComplete((reserved, failure) -> {
+            if (failure == null) {
+                proposeNow(command, deletion, replying);
+            } else {
+                answer.fail(failure);
+            }
+        });
+    }
+
+    private void proposeNow(Command command, double deletion, Replying replying) {
         if (deletion > SMALL_DELETION) {
             proposer.submitAlone(command, replying);
         } else {
@@ -363,7 +377,7 @@ public final class KvService {
 
         @Override
         public void failed(Throwable why) {
-            copies.release(copiedBytes);
+            copies.abort(copiedBytes);
             answer.fail(why);
         }
     }

@@ -1,5 +1,6 @@
 package io.metastore.server.replication;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.api.EtcdError;
 import io.metastore.raft.CommittedEntry;
 import io.metastore.raft.Leadership;
@@ -25,6 +26,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +54,8 @@ public final class Applier implements ReplicatedStateMachine {
     private long clock;
     // Apply thread: response bytes of the open batch.
     private long answerBytes;
+    // Apply thread: the event loops that were given large responses.
+    private final List<LoopContext> respondedOn = new ArrayList<>();
 
     /** Start time of the current apply call; 0 while idle. */
     private volatile long workingSince;
@@ -149,6 +154,9 @@ public final class Applier implements ReplicatedStateMachine {
         commit(last);
         slow.written(since, batch.size());
         respond(answers, forwarded);
+        if (!respondedOn.isEmpty()) {
+            awaitDelivery();
+        }
         workingSince = 0;
     }
 
@@ -156,11 +164,26 @@ public final class Applier implements ReplicatedStateMachine {
      * Responses are sent after the events of their batch. Otherwise a client that writes again at once could get both
      * changes in one watch response, where etcd sends one for each revision.
      */
-    private static void respond(Map<LoopContext, List<Runnable>> answers, @Nullable List<ForwardedProposal> forwarded) {
+    private void respond(Map<LoopContext, List<Runnable>> answers, @Nullable List<ForwardedProposal> forwarded) {
+        if (answerBytes > maxAnswerBytes / 8) {
+            respondedOn.addAll(answers.keySet());
+        }
         answers.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
         if (forwarded != null) {
             forwarded.forEach(ForwardedProposal::applied);
         }
+    }
+
+    /** Lets the event loops copy large responses off the heap before more are built. They do not wait for clients. */
+    private void awaitDelivery() {
+        CountDownLatch delivered = new CountDownLatch(respondedOn.size());
+        for (LoopContext loop : respondedOn) {
+            if (!loop.tell(delivered::countDown)) {
+                delivered.countDown();
+            }
+        }
+        respondedOn.clear();
+        var unused = Uninterruptibles.awaitUninterruptibly(delivered, 1, TimeUnit.SECONDS);
     }
 
     /** Whether the current apply call has run for this long, which usually means a large request. Thread-safe. */

@@ -54,6 +54,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,7 +62,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One member of a Raft group: proposals, linearizable reads, snapshots and configuration changes. All methods may be
- * called from any thread; only {@link #start}, {@link #truncateLog} and {@link #close} block.
+ * called from any thread; only {@link #start}, {@link #truncateLog}, {@link #readCommitted} and {@link #close} block.
  */
 public final class RaftNode implements AutoCloseable {
 
@@ -470,6 +471,32 @@ public final class RaftNode implements AutoCloseable {
 
     public Leadership leadership() {
         return nodeStatus.leadership();
+    }
+
+    /** Like {@link #leadership}, but includes an election that a busy apply thread has not reported yet. */
+    public Leadership latestLeadership() {
+        Leadership reported = leadership();
+        Leadership elected = node.election();
+        boolean newer =
+                elected.term() > reported.term() || (elected.term() == reported.term() && !reported.hasLeader());
+        return newer && !nodeStatus.hasStopped() ? elected : reported;
+    }
+
+    /**
+     * Visits the data and index of each committed entry after an index, except those that were applied and truncated.
+     * Blocks.
+     *
+     * @return the commit index; empty unless this member is the leader and has committed an entry of its term
+     */
+    public OptionalLong readCommitted(long afterIndex, ObjLongConsumer<ByteBuffer> visitor) {
+        OptionalLong committed = node.leaderCommitIndex();
+        for (long index = afterIndex + 1; index <= committed.orElse(0); index++) {
+            ByteBuffer data = node.dataAt(index);
+            if (data != null) {
+                visitor.accept(data, index);
+            }
+        }
+        return committed;
     }
 
     /** Completes when a leader is known and, if it is this member, ready. Fails if the member stops first. */

@@ -95,6 +95,48 @@ class RaftGroupTest {
     }
 
     @Test
+    void newLeaderIsKnownAndConfirmedDuringALongApply() throws Exception {
+        CompletableFuture<Void> resume = new CompletableFuture<>();
+        AtomicInteger applying = new AtomicInteger();
+        for (long id = 1; id <= 3; id++) {
+            group.run(id, new CounterMachine() {
+                @Override
+                public void apply(List<CommittedEntry> batch) {
+                    if (batch.get(0).proposal() == null) {
+                        applying.incrementAndGet();
+                        resume.join();
+                    }
+                    super.apply(batch);
+                }
+            });
+        }
+        group.electionTimeout = Duration.ofSeconds(2);
+        long old = group.startAll().awaitLeader();
+        try {
+            group.add(old, 42);
+            eventually("both followers to block", () -> applying.get() == 2);
+            group.stop(old);
+
+            var nodes = group.running().values();
+            eventually("a new leader", () -> nodes.stream().allMatch(node -> group.running()
+                    .containsKey(node.latestLeadership().leaderMemberId())));
+            RaftNode leader =
+                    group.node(nodes.iterator().next().latestLeadership().leaderMemberId());
+            CompletableFuture<Void> confirmed = new CompletableFuture<>();
+            leader.reads().confirmLead(() -> confirmed.complete(null), confirmed::completeExceptionally);
+            confirmed.get();
+
+            List<Long> backlog = new ArrayList<>();
+            assertThat(leader.readCommitted(0, (data, index) -> backlog.add(data.getLong())))
+                    .isPresent();
+            assertThat(backlog).containsExactly(42L);
+            assertThat(leader.latestLeadership().ready()).isFalse();
+        } finally {
+            resume.complete(null);
+        }
+    }
+
+    @Test
     void followsANewLeaderWhenTheOldOneStops() throws Exception {
         group.startAll();
         group.addMany(100);

@@ -27,6 +27,7 @@ import io.metastore.server.lease.RaftLeader;
 import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
+import io.metastore.server.memory.PeerHeapFile;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.binder.PeerMetrics;
 import io.metastore.server.peer.PeerNetwork;
@@ -53,6 +54,8 @@ record BackgroundServices(
     /** Short, because replicated writes fill the heap of an in-memory engine quickly. */
     private static final Duration SPACE_ALARM_INTERVAL = Duration.ofMillis(100);
 
+    private static final int BACKLOG_QUEUE = 1 << 14;
+
     static BackgroundServices start(
             ServerConfig config,
             Replica replica,
@@ -68,13 +71,16 @@ record BackgroundServices(
         RoundTrips roundTrips = new PeerMetrics(metrics, peers, replica.memberId()).roundTrips();
         threads.repeat(RoundTrips.EVERY, roundTrips::measure);
         ClusterLimits limits = new ClusterLimits(
-                state, replica.memberId(), MemoryBudget.of(config).heapBytes(), peer -> PeerStatus.request(peers, peer)
-                        .thenApply(report -> report.map(PeerStatus.Report::heapBytes)));
+                state,
+                replica.memberId(),
+                MemoryBudget.of(config).heapBytes(),
+                new PeerHeapFile(config.dataDir().resolve("member").resolve("peer-heaps"), threads.admin()),
+                peer -> PeerStatus.request(peers, peer).thenApply(report -> report.map(PeerStatus.Report::heapBytes)));
         LeaseKeeper keeper = closer.register(new LeaseKeeper(
                 expiry,
                 state.leases(),
                 limits::canRevoke,
-                new RaftLeader(raft),
+                new RaftLeader(raft, state::appliedIndex, threads.pool("lease-backlog", 1, BACKLOG_QUEUE)),
                 proposer::submit,
                 threads.replies(),
                 System::nanoTime,

@@ -152,7 +152,8 @@ final class ClientServerFactory {
         ResponseHeaders headers = new ResponseHeaders(
                 clusterId, replica.memberId(), () -> raft.leadership().term());
         BooleanSupplier learner = isLearner();
-        BooleanSupplier leaderKnown = () -> raft.leadership().hasLeader();
+        BooleanSupplier leaderKnown =
+                () -> raft.leadership().hasLeader() || raft.latestLeadership().hasLeader();
         LeaderMonitor leader = LeaderMonitor.start(leaderKnown, threads.timer(), config.electionTimeout());
         WatchService watches = startWatches(hub, headers, learner, leader);
         Traffic traffic = startTrafficSampling();

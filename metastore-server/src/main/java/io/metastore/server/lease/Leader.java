@@ -24,4 +24,10 @@ public interface Leader {
      * Like {@link #confirm}, but does not wait for entries to be applied.
      */
     CompletableFuture<Void> confirmLead();
+
+    /** Whether this member has won the latest election, even if it has no {@link #readyTerm} yet. */
+    boolean isElected();
+
+    /** Whether a committed entry that is not applied yet may revoke or checkpoint the lease. */
+    CompletableFuture<Boolean> hasPendingChange(long lease);
 }

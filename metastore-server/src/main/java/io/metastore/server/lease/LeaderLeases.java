@@ -63,7 +63,7 @@ public final class LeaderLeases implements LeaseAuthority {
 
     @Override
     public CompletableFuture<Long> renew(long id) {
-        if (raft.leadership().self()) {
+        if (raft.latestLeadership().self()) {
             return keeper.renew(id);
         }
         return ask(RENEW, id).thenApply(LeaseTimes::getTtlSeconds);
@@ -95,7 +95,8 @@ public final class LeaderLeases implements LeaseAuthority {
             if (next == null) {
                 return;
             }
-            if (raft.leadership().self()) {
+            Leadership leadership = next.method().equals(RENEW) ? raft.latestLeadership() : raft.leadership();
+            if (leadership.self()) {
                 // This member was elected meanwhile, and can serve the client's retry itself.
                 next.answer().completeExceptionally(EtcdError.LEADER_CHANGED.exception());
             } else {
@@ -113,7 +114,7 @@ public final class LeaderLeases implements LeaseAuthority {
     private void ask(Question question) {
         CompletableFuture<LeaseTimes> answer = question.answer();
         Duration left = Duration.ofNanos(question.deadlineNanos() - System.nanoTime());
-        Leadership leadership = raft.leadership();
+        Leadership leadership = raft.latestLeadership();
         if (left.isNegative() || left.isZero()) {
             // etcd's errors for a leader that does not respond, and for no leader.
             answer.completeExceptionally(

@@ -137,6 +137,32 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
      */
     @Override
     public CompletableFuture<Long> renew(long id) {
+        return leader.readyTerm().isEmpty() && leader.isElected() ? renewBeforeReady(id) : renewIfReady(id);
+    }
+
+    /**
+     * A new leader may still be applying a large entry. Afterwards it restarts each lease at its full TTL, so it can
+     * already promise that TTL for a lease that has no checkpoint and that the backlog does not change.
+     */
+    private CompletableFuture<Long> renewBeforeReady(long id) {
+        return leader.confirmLead()
+                .thenCompose(confirmed -> leader.hasPendingChange(id))
+                .handle((pending, failure) -> {
+                    if (failure != null || leader.readyTerm().isPresent()) {
+                        return renewIfReady(id);
+                    }
+                    Lease lease = leases.find(id).orElse(null);
+                    if (pending || lease == null || lease.remainingSeconds() > 0) {
+                        // Wait for the backlog. An error would close the stream, which renews other leases too.
+                        return leader.confirm().exceptionally(timeout -> null).thenCompose(waited -> renewIfReady(id));
+                    }
+                    renewals.increment();
+                    return CompletableFuture.completedFuture(lease.ttlSeconds());
+                })
+                .thenCompose(Function.identity());
+    }
+
+    private CompletableFuture<Long> renewIfReady(long id) {
         boolean known = leases.find(id).isPresent();
         return ifLeading(known ? leader::confirmLead : leader::confirm, () -> renewAsLeader(id));
     }

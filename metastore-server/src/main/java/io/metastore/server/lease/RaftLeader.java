@@ -4,21 +4,37 @@ import io.metastore.raft.Leadership;
 import io.metastore.raft.RaftNode;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /**
  * Adapts the Raft node to the {@link Leader} interface.
  */
 public final class RaftLeader implements Leader {
     private final RaftNode raft;
+    private final LeaseBacklog backlog;
+    private final Executor logReader;
 
-    public RaftLeader(RaftNode raft) {
+    public RaftLeader(RaftNode raft, LongSupplier appliedIndex, Executor logReader) {
+        this.backlog = new LeaseBacklog(raft::readCommitted, appliedIndex);
+        this.logReader = logReader;
         this.raft = raft;
     }
 
     @Override
     public OptionalLong readyTerm() {
-        Leadership leadership = raft.leadership();
+        Leadership leadership = raft.latestLeadership();
         return leadership.self() && leadership.ready() ? OptionalLong.of(leadership.term()) : OptionalLong.empty();
+    }
+
+    @Override
+    public boolean isElected() {
+        return raft.latestLeadership().self();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> hasPendingChange(long lease) {
+        return CompletableFuture.supplyAsync(() -> backlog.mayChange(lease), logReader);
     }
 
     @Override

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * The limits on proposals that follow from the memory of all members. A peer counts from its first report on, also while
- * it is down. Thread-safe.
+ * The limits on proposals that follow from the memory of all members. A peer's last report counts while it is down,
+ * and a peer that has served but never reported counts as an old release. Thread-safe.
  *
  * <p>Every member keeps all leases on its heap, so the smallest heap limits their number. Deletes are limited only
  * during an upgrade from release a10d2fc2, whose members build a revision on the heap and report no heap size.
@@ -34,6 +34,7 @@ public final class ClusterLimits {
 
     private static final long OLD_RELEASE = 0;
 
+    private final PeerHeapFile reports;
     private final MemberStore members;
     private final long memberId;
     private final long heapBytes;
@@ -49,7 +50,7 @@ public final class ClusterLimits {
     private volatile boolean upgrading;
 
     /**
-     * Creates the limits of a member that has no reports from its peers yet.
+     * Creates the limits from the stored reports.
      *
      * @param heapOfPeer requests a peer's heap size: 0 from an old release, empty if it is unreachable
      */
@@ -57,6 +58,7 @@ public final class ClusterLimits {
             StateMachine state,
             long memberId,
             long heapBytes,
+            PeerHeapFile reports,
             LongFunction<CompletableFuture<Optional<Long>>> heapOfPeer) {
         this.members = state.members();
         this.memberId = memberId;
@@ -65,6 +67,9 @@ public final class ClusterLimits {
         this.heapOfPeer = heapOfPeer;
         this.oldDeletions = new DeletionBound(state.store(), heapBytes);
         this.oldLeases = new LeaseBound(state, heapBytes);
+        this.reports = reports;
+        peerHeaps.putAll(reports.load());
+        update();
     }
 
     /** Polls the peers that are due. */
@@ -78,7 +83,7 @@ public final class ClusterLimits {
         return smallestHeap / HEAP_BYTES_PER_LEASE;
     }
 
-    /** Whether a member still runs release a10d2fc2. */
+    /** Whether a member may still run release a10d2fc2. */
     public boolean isUpgrading() {
         return upgrading;
     }
@@ -107,17 +112,22 @@ public final class ClusterLimits {
         ticks++;
         return peers.stream()
                 .filter(peer ->
-                        ticks % TICKS_PER_REFRESH == 0 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE)
+                        ticks % TICKS_PER_REFRESH == 1 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE)
                 .toList();
     }
 
     private synchronized void reported(long peer, long bytes) {
         peerHeaps.put(peer, bytes);
+        reports.store(peerHeaps);
         update();
     }
 
     private void update() {
-        upgrading = peerHeaps.containsValue(OLD_RELEASE);
+        upgrading = peerHeaps.containsValue(OLD_RELEASE)
+                || members.members().stream()
+                        .anyMatch(peer -> peer.id() != memberId
+                                && !peer.clientUrls().isEmpty()
+                                && !peerHeaps.containsKey(peer.id()));
         smallestHeap = peerHeaps.values().stream()
                 .filter(bytes -> bytes != OLD_RELEASE)
                 .reduce(heapBytes, Math::min);

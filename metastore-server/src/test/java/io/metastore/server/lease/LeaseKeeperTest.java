@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
+import io.metastore.api.rpc.LeaseCheckpointRequest;
 import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.lease.LeaseAuthority.LeaseTime;
 import io.metastore.storage.engine.MemoryEngine;
@@ -14,8 +16,10 @@ import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandCodec;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,9 +75,27 @@ class LeaseKeeperTest {
     }
 
     private static final class FakeLeader implements Leader {
+        private boolean elected;
+        private final List<Command> unapplied = new ArrayList<>();
+        private final LeaseBacklog backlog = new LeaseBacklog(
+                (after, visitor) -> {
+                    visitor.accept(ByteBuffer.wrap(CommandCodec.encode(1, 1, unapplied)), 1);
+                    return OptionalLong.of(1);
+                },
+                () -> 0);
         private OptionalLong term = OptionalLong.of(2);
         private CompletableFuture<Void> confirmation = CompletableFuture.completedFuture(null);
         private CompletableFuture<Void> allApplied = CompletableFuture.completedFuture(null);
+
+        @Override
+        public boolean isElected() {
+            return elected;
+        }
+
+        @Override
+        public CompletableFuture<Boolean> hasPendingChange(long lease) {
+            return CompletableFuture.completedFuture(backlog.mayChange(lease));
+        }
 
         @Override
         public OptionalLong readyTerm() {
@@ -154,6 +177,36 @@ class LeaseKeeperTest {
         assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(1L), 2));
         assertThat(log.state.leases().size()).isZero();
         assertThat(keeper.round()).isEqualTo(PAUSE);
+    }
+
+    @Test
+    void newLeaderRenewsOnlyTheLeasesThatItsBacklogKeeps() {
+        for (long id = 1; id <= 5; id++) {
+            grant(id, 10);
+        }
+        log.submit(checkpointOf(2));
+        leader.unapplied.addAll(List.of(
+                checkpointOf(3),
+                new Command.RevokeExpired(List.of(4L), 2),
+                new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(5).build())));
+        leader.term = OptionalLong.empty();
+        leader.elected = true;
+        leader.allApplied = new CompletableFuture<>();
+
+        assertThat(keeper.renew(1)).isCompletedWithValue(10L);
+        var waiting = Stream.of(2L, 3L, 4L, 5L, 6L).map(keeper::renew).toList();
+        assertThat(waiting).noneMatch(CompletableFuture::isDone);
+
+        leader.term = OptionalLong.of(2);
+        leader.unapplied.forEach(log::submit);
+        leader.allApplied.complete(null);
+        assertThat(waiting.stream().map(CompletableFuture::join)).containsExactly(10L, 10L, 0L, 0L, 0L);
+    }
+
+    private static Command checkpointOf(long id) {
+        var request = LeaseCheckpointRequest.newBuilder();
+        request.addCheckpointsBuilder().setID(id).setRemainingTTL(3);
+        return new Command.LeaseCheckpoint(request.build());
     }
 
     @Test

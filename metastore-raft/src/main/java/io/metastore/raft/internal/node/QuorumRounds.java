@@ -47,8 +47,8 @@ public final class QuorumRounds implements ReadIndexSource {
 
     @Override
     public void findIndex(LongConsumer found, Consumer<String> failed) {
-        if (!nodeStatus.leadership().hasLeader() || nodeStatus.isClosing()) {
-            // This includes a newly elected leader that has not applied an entry of its term.
+        // A new leader need not wait for the apply thread: jraft rejects the round until an entry of its term commits.
+        if (!(nodeStatus.leadership().hasLeader() || leads()) || nodeStatus.isClosing()) {
             failed.accept("no leader");
             return;
         }
@@ -93,6 +93,6 @@ public final class QuorumRounds implements ReadIndexSource {
 
     @Override
     public boolean leads() {
-        return nodeStatus.leadership().self() && node.isLeader(false);
+        return node.isLeader(false) && !nodeStatus.hasStopped();
     }
 }

@@ -6,6 +6,7 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.conf.ConfigurationEntry;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.error.RaftError;
@@ -20,8 +21,11 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.alipay.sofa.jraft.util.ThreadId;
 import com.google.protobuf.Message;
+import io.metastore.raft.Leadership;
+import io.metastore.raft.internal.runtime.PeerIds;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongConsumer;
@@ -36,6 +40,7 @@ public final class PatchedNode extends NodeImpl {
 
     private final NodeInternals internals = new NodeInternals(this);
     private volatile boolean initialized;
+    private volatile Leadership lastElection = new Leadership(0, 0, false, false);
 
     public PatchedNode(String group, PeerId self) {
         super(group, self);
@@ -82,6 +87,50 @@ public final class PatchedNode extends NodeImpl {
     /** Reports each new {@link #appliedIndex} on the apply thread. */
     public void onApplied(LongConsumer listener) {
         internals.applier().addLastAppliedLogIndexListener(listener::accept);
+    }
+
+    /** The leader, which jraft reports only through the apply queue. Returns the previous result if the lock is taken. */
+    public Leadership election() {
+        if (readLock.tryLock()) {
+            try {
+                PeerId leader = getLeaderId();
+                boolean self = isLeader(false);
+                boolean transferring = !self && getServerId().equals(leader);
+                lastElection =
+                        new Leadership(internals.term(), transferring ? 0 : PeerIds.memberId(leader), self, false);
+            } finally {
+                readLock.unlock();
+            }
+        }
+        return lastElection;
+    }
+
+    /** The commit index if this member is the leader and has committed an entry of its term. */
+    public OptionalLong leaderCommitIndex() {
+        readLock.lock();
+        try {
+            long index = internals.ballotBox().getLastCommittedIndex();
+            return isLeader(false) && internals.log().getTerm(index) == internals.term()
+                    ? OptionalLong.of(index)
+                    : OptionalLong.empty();
+        } finally {
+            readLock.unlock();
+        }
+    }
+
+    /** The data of an entry, even if it is not durable yet; null if it has none or was truncated. */
+    public @Nullable ByteBuffer dataAt(long index) {
+        readLock.lock(); // keeps the log open
+        try {
+            if (!getNodeState().isActive()) {
+                throw new IllegalStateException("the member has stopped");
+            }
+            LogEntry entry = internals.log().getEntry(index);
+            ByteBuffer data = entry == null ? null : entry.getData();
+            return data == null || !data.hasRemaining() ? null : data.duplicate();
+        } finally {
+            readLock.unlock();
+        }
     }
 
     /** Runs the heartbeat timers of future replicators on {@code loop}. */

@@ -35,6 +35,7 @@ import io.metastore.server.grpc.wire.ResponseHeaders;
 import io.metastore.server.lease.Leader;
 import io.metastore.server.lease.LeaseKeeper;
 import io.metastore.server.memory.ClusterLimits;
+import io.metastore.server.memory.PeerHeapFile;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.Member;
@@ -45,6 +46,7 @@ import io.metastore.storage.state.Command;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -75,7 +77,11 @@ class LeaseServiceTest {
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
     private long peerHeapBytes;
     private final ClusterLimits limits = new ClusterLimits(
-            state, 22, 1 << 20, peer -> CompletableFuture.completedFuture(Optional.of(peerHeapBytes)));
+            state,
+            22,
+            1 << 20,
+            new PeerHeapFile(Path.of("never-written"), write -> {}),
+            peer -> CompletableFuture.completedFuture(Optional.of(peerHeapBytes)));
     private final ExpiryQueue queue = new ExpiryQueue(time::get);
     private final Deque<Long> randomIds = new ArrayDeque<>();
     private final LeaseKeeper keeper = new LeaseKeeper(
@@ -96,6 +102,16 @@ class LeaseServiceTest {
     private LeaseGrpc.LeaseBlockingStub client;
 
     private static final class SoleLeader implements Leader {
+        @Override
+        public boolean isElected() {
+            return false;
+        }
+
+        @Override
+        public CompletableFuture<Boolean> hasPendingChange(long lease) {
+            return CompletableFuture.completedFuture(false);
+        }
+
         @Override
         public OptionalLong readyTerm() {
             return OptionalLong.of(TERM);

@@ -349,11 +349,17 @@ final class RocksDatabase implements AutoCloseable {
 
     private static ColumnFamilyOptions familyOptions(
             ColumnFamilyOptions options, EngineConfig config, BlockBasedTableConfig table) {
+        long memtableBytes = Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3));
+        // RocksDB's file and level sizes assume 64 MiB memtables. With small ones, it would rewrite a large file after
+        // every few flushes, and stall writes.
+        long fileBytes = Math.max(4 * MEBIBYTE, Math.min(64 * MEBIBYTE, memtableBytes * 9 / 4));
         return droppingDeletions(options)
                 .setTableFormatConfig(table)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setForceConsistencyChecks(true)
-                .setWriteBufferSize(Math.max(MEBIBYTE / 4, Math.min(64 * MEBIBYTE, config.writeBufferBytes() / 3)))
+                .setWriteBufferSize(memtableBytes)
+                .setTargetFileSizeBase(fileBytes)
+                .setMaxBytesForLevelBase(4 * fileBytes)
                 .setMaxWriteBufferNumber(4)
                 .setLevelCompactionDynamicLevelBytes(true)
                 .setEnableBlobFiles(true)

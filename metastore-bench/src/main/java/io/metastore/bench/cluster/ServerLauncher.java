@@ -100,9 +100,7 @@ public final class ServerLauncher implements AutoCloseable {
     private ServerProcess launch(ServerProgram program, Path serverDir, MemberConfig config) {
         ServerProcess server;
         synchronized (running) {
-            if (closing) {
-                throw new IllegalStateException("the comparison is being stopped");
-            }
+            checkOpen();
             try {
                 server = new ServerProcess(program, serverDir, config, options.quotaBytes());
             } catch (IOException e) {
@@ -202,6 +200,23 @@ public final class ServerLauncher implements AutoCloseable {
         }
     }
 
+    /** Like {@link #stopAll}, but does not wait for leadership transfers and flushes. */
+    public void killAll() {
+        synchronized (running) {
+            running.forEach(ServerProcess::kill);
+        }
+        stopAll();
+    }
+
+    /** Throws if the JVM is exiting, which stops the servers in the middle of a measurement. */
+    public void checkOpen() {
+        synchronized (running) {
+            if (closing) {
+                throw new IllegalStateException("the comparison is being stopped");
+            }
+        }
+    }
+
     /** Prints a progress line to standard error. */
     public static void progress(String line) {
         System.err.println(line);
@@ -211,7 +226,7 @@ public final class ServerLauncher implements AutoCloseable {
         synchronized (running) {
             closing = true;
         }
-        stopAll();
+        killAll();
         delete(dir);
     }
 

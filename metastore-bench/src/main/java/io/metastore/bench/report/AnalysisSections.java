@@ -160,7 +160,7 @@ final class AnalysisSections {
         return """
                 ## Resource Utilization
 
-                These figures cover the two single-member servers over the whole run. MetaStore's resident memory
+                These figures cover the two single-member servers over %s. MetaStore's resident memory
                 grows under load and shrinks only when the member is idle.
 
                 ### Memory Usage
@@ -172,7 +172,7 @@ final class AnalysisSections {
                 ### CPU Usage
                 - Average CPU: %s
                 - Peak CPU: %s
-                - CPU distribution: server CPU per operation is in each table; over the whole run %s
+                - CPU distribution: server CPU per operation is in each table; in total %s
 
                 ### Disk I/O
                 - Write throughput, MiB/s under sustained load: %s
@@ -181,6 +181,10 @@ final class AnalysisSections {
 
                 ---
                 """.formatted(
+                recording
+                        .object(Recording.RESOURCE_ROWS)
+                        .map(rows -> rows + " consecutive rows")
+                        .orElse("the whole run"),
                 both(recording, c -> resource(recording, c, "before", "rss_bytes", 1 / 1048576.0)),
                 both(recording, c -> resource(recording, c, "after", "peak_bytes", 1 / 1048576.0)),
                 both(recording, c -> growth(recording, c)),

@@ -17,7 +17,10 @@ final class ClosingSections {
         for (String row : recording.rows()) {
             recording
                     .command(row)
-                    .ifPresent(command -> rows.add(List.of("`" + row + "`", "`metastore-bench " + command + "`")));
+                    .ifPresent(command -> rows.add(List.of(
+                            "`" + row + "`",
+                            Integer.toString(recording.runs(row, Recording.OURS).size()),
+                            "`metastore-bench " + command + "`")));
         }
         return """
                 ## Test Execution Details
@@ -27,7 +30,7 @@ final class ClosingSections {
                 **The whole report:**
                 ```bash
                 mvn -q -DskipTests package
-                metastore-bench/bin/metastore-bench report%s --etcd /path/to/etcd
+                metastore-bench/bin/metastore-bench report%s --etcd /path/to/etcd --metastore /path/to/bin/metastore
                 ```
 
                 **Rendered from the recorded figures, without measuring:**
@@ -55,7 +58,7 @@ final class ClosingSections {
                             case "full" -> " --full";
                             default -> "";
                         },
-                        Markdown.table(List.of("row", "command"), rows),
+                        Markdown.table(List.of("row", "rounds", "command"), rows),
                         String.join("' '", MicroBenchmarks.arguments(profile, java.nio.file.Path.of("jmh.json"))));
     }
 
@@ -158,9 +161,17 @@ final class ClosingSections {
                 recording
                         .failure(row, server)
                         .ifPresent(why -> lines.append("- `%s` on %s: %s\n".formatted(row, server, why)));
+                recording
+                        .earlierFailure(row, server)
+                        .ifPresent(why ->
+                                lines.append("- `%s` on %s, in an earlier attempt: %s\n".formatted(row, server, why)));
             }
         }
         return lines.toString();
+    }
+
+    private static boolean isComplete(Recording recording) {
+        return recording.rows().stream().noneMatch(row -> recording.hasFailed(row) || recording.isSkipped(row));
     }
 
     static String appendices(Recording recording) {
@@ -191,6 +202,6 @@ final class ClosingSections {
                                 : " (not there: " + MicroBenchmarks.missingReason(recording) + ")",
                         recording.fact("date"),
                         recording.version(),
-                        recording.profile().equals("full") ? "complete" : "complete, profile " + recording.profile());
+                        (isComplete(recording) ? "complete" : "incomplete") + ", profile " + recording.profile());
     }
 }

@@ -6,6 +6,8 @@ import io.metastore.bench.measure.Spread;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Renders the report's title, summary, environment and methodology. */
 final class HeadSections {
@@ -65,7 +67,8 @@ final class HeadSections {
                 **Key Finding**: %s
 
                 Both servers fsync every write before they acknowledge it. A figure is the median of its rounds, with the
-                minimum and maximum in brackets; a ratio compares consecutive rounds. The published figures of
+                minimum and maximum in brackets; a row with one round has no brackets. A ratio compares the two servers' runs of one round.
+                [Test Commands](#test-commands) lists each row's rounds and duration. The published figures of
                 the earlier MetaStore (Go, axfor/MetaStore) come from another machine and are for orientation only.
 
                 ---
@@ -156,22 +159,68 @@ final class HeadSections {
                    - One operation, repeated by one worker, from eight, and with values and clients of many sizes
                    - The same client against both servers; bytes allocated by JMH on an embedded member
 
-                A row is measured in rounds, which alternate between the servers. Both are warmed up
+                In each round of a row both servers run in turn, and the order reverses every round. Both are warmed up
                 at the start, and single operations run once without being counted.
-                %s
+                %s%s%s
                 ---
-                """.formatted(recording
-                .object(Recording.REPEAT_SECONDS)
-                .map(HeadSections::repetition)
-                .orElse(""));
+                """.formatted(repetition(recording), pieces(recording), variation(recording));
     }
 
-    private static String repetition(Object seconds) {
-        return String.format(
-                Locale.ROOT, """
-                Before each row, the keys of earlier rows are deleted and compacted. Beside etcd, the noisiest row
-                then gets more rounds, until each ratio has a standard error of %s %% or %d rounds, or the time budget is spent:
-                `--repeat-seconds=%s` for each row. Resident memory depends on the earlier rows; the rows of value sizes come last.
-                """, Numbers.text(100 * Repetition.TARGET_ERROR), Repetition.MAX_ROUNDS, seconds);
+    private static String repetition(Recording recording) {
+        if (recording.object(Recording.REPEAT_SECONDS).isEmpty()) {
+            return "";
+        }
+        String text = """
+                Before each row, the keys of earlier rows are deleted and compacted. Resident memory depends on the earlier rows;
+                the value-size rows are the last on their servers.
+                """;
+        long seconds = recording.number(Recording.REPEAT_SECONDS);
+        return seconds == 0
+                ? text
+                : text
+                        + String.format(
+                                Locale.ROOT,
+                                """
+                The noisiest row gets more rounds, until each ratio has a standard error of %s %% or %d rounds, or a budget of
+                %d seconds per row is spent.
+                """,
+                                Numbers.text(100 * Repetition.TARGET_ERROR),
+                                Repetition.MAX_ROUNDS,
+                                seconds);
+    }
+
+    private static String pieces(Recording recording) {
+        long pieces = recording.number(Recording.PIECES);
+        if (pieces == 0) {
+            return "";
+        }
+        return "The warm-up lasts %s s per member for MetaStore, and a quarter of one member's time for etcd, which has no JIT compiler.\n"
+                        .formatted(recording.object(Recording.WARM_UP_SECONDS).orElse("unknown"))
+                + (pieces == 1
+                        ? ""
+                        : "The report was measured in " + pieces
+                                + " runs with `--resume`. All rounds of a row come from one run.\n");
+    }
+
+    /** States how many rounds the rows have, and how far their ratios vary. */
+    private static String variation(Recording recording) {
+        Map<Integer, List<Double>> widthsByRounds = new TreeMap<>();
+        for (Comparisons.Comparison rate : Comparisons.of(recording, Figure.PER_SECOND)) {
+            Spread ratio = rate.ratio();
+            widthsByRounds
+                    .computeIfAbsent(
+                            recording.ratios(rate.row(), Figure.PER_SECOND).size(), rounds -> new ArrayList<>())
+                    .add(100 * (ratio.max() - ratio.min()) / ratio.median());
+        }
+        List<List<String>> lines = new ArrayList<>();
+        widthsByRounds.forEach((rounds, widths) -> lines.add(List.of(
+                rounds.toString(),
+                Integer.toString(widths.size()),
+                rounds == 1 ? Numbers.NOT_MEASURED : Numbers.text(Spread.of(widths)))));
+        return lines.isEmpty()
+                ? ""
+                : "\nThe range of a few consecutive rounds understates the variation between reports.\n\n"
+                        + Markdown.table(
+                                List.of("rounds", "rows", "range of a row's throughput ratio, % of its median"), lines);
     }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 final class MicroBenchmarks {
     static final Path JAR = Path.of("target", "benchmarks.jar");
 
-    private static final String KEY = "jmh";
+    static final String KEY = "jmh";
     private static final long LIMIT_MINUTES = 20;
     /** Maps each report row to the equivalent JMH benchmark. */
     private static final Map<String, String> BENCHMARKS = Map.of(
@@ -80,7 +80,7 @@ final class MicroBenchmarks {
                     .start();
             try {
                 if (!process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
-                    recording.put(KEY + "-why", "JMH did not end well");
+                    recording.put(KEY + "-why", "JMH failed or timed out");
                     return;
                 }
             } finally {

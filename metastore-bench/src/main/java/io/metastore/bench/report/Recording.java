@@ -18,6 +18,13 @@ final class Recording {
     /** Absent from older recordings, which did not repeat rows or empty the store between them. */
     static final String REPEAT_SECONDS = "repeat_seconds";
 
+    /** The number of runs that contributed rows. Absent from older recordings. */
+    static final String PIECES = "pieces";
+    /** The number of rows that the resource figures cover. Absent from older recordings. */
+    static final String RESOURCE_ROWS = "resource_rows";
+
+    static final String WARM_UP_SECONDS = "warm_up_seconds";
+
     private static final long FORMAT = 1;
 
     private final Map<String, Object> all;
@@ -30,6 +37,7 @@ final class Recording {
         Map<String, Object> all = new LinkedHashMap<>();
         all.put("format", FORMAT);
         all.put("profile", profile.name());
+        all.put(WARM_UP_SECONDS, profile.warmupSeconds());
         all.put("contenders", servers);
         all.put("environment", environment);
         all.put("rows", new LinkedHashMap<String, Object>());
@@ -67,6 +75,16 @@ final class Recording {
 
     void fail(String row, String server, String why) {
         row(row).put("why-" + server, why);
+    }
+
+    /** Drops the row's rounds before it is measured again. A failure stays on record. */
+    void reset(String row) {
+        row(row).remove("why");
+        for (String server : List.of(OURS, ETCD)) {
+            failure(row, server).ifPresent(why -> row(row).put("earlier-" + server, why));
+            row(row).remove("why-" + server);
+            row(row).remove(server);
+        }
     }
 
     void skip(String row, String why) {
@@ -111,6 +129,23 @@ final class Recording {
 
     Optional<Object> object(String name) {
         return Optional.ofNullable(all.get(name));
+    }
+
+    /** Returns 0 if the number was not recorded. */
+    long number(String name) {
+        return all.get(name) instanceof Number number ? number.longValue() : 0;
+    }
+
+    boolean isMeasured(String row) {
+        return !runs(row, OURS).isEmpty() && !hasFailed(row);
+    }
+
+    boolean isSkipped(String row) {
+        return row(row).containsKey("why");
+    }
+
+    Optional<String> earlierFailure(String row, String server) {
+        return Optional.ofNullable(row(row).get("earlier-" + server)).map(Object::toString);
     }
 
     List<String> rows() {

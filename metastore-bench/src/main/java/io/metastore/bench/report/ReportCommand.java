@@ -1,20 +1,15 @@
 package io.metastore.bench.report;
 
-import io.metastore.bench.client.http2.Endpoint;
 import io.metastore.bench.cluster.Environment;
 import io.metastore.bench.cluster.LaunchOptions;
 import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.cluster.ServerProgram;
-import io.metastore.bench.runner.ServerUnderTest;
 import io.metastore.bench.scenario.Profile;
-import io.metastore.bench.scenario.ReportScenarios;
-import io.metastore.bench.scenario.WorkloadScenario;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -44,6 +39,7 @@ public final class ReportCommand implements Callable<Integer> {
         PrintWriter out = spec.commandLine().getOut();
         Recording recording;
         Recording earlier;
+        Checkpoint checkpoint = new Checkpoint(options.workDir);
         try {
             options.check();
             // Reads the earlier figures first, because this run may overwrite their file.
@@ -52,13 +48,21 @@ public final class ReportCommand implements Callable<Integer> {
                 recording = ReportFiles.read(options.from);
             } else {
                 // Rounds the figures through JSON, so that --from reproduces the report exactly.
-                recording = Recording.read(measure().toJson());
+                recording = Recording.read(measure(checkpoint).toJson());
             }
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         ReportFiles files = new ReportFiles(options.out);
         files.write(recording, options.from == null);
+        if (options.from == null) {
+            List<String> missing = missing(recording);
+            if (!missing.isEmpty()) {
+                out.println("Incomplete: " + String.join(", ", missing) + ". Run again with --resume to retry.");
+            } else if (options.only.isEmpty()) {
+                checkpoint.delete();
+            }
+        }
         out.println(files.markdown());
         out.println(files.html());
         if (earlier != null) {
@@ -68,7 +72,7 @@ public final class ReportCommand implements Callable<Integer> {
         return 0;
     }
 
-    private Recording measure() throws IOException {
+    private Recording measure(Checkpoint checkpoint) throws IOException {
         List<ServerProgram> programs = new ArrayList<>();
         if (options.endpoint == null) {
             options.etcd()
@@ -79,76 +83,37 @@ public final class ReportCommand implements Callable<Integer> {
                             .withGcLogging());
         }
         Profile profile = options.profile();
-        long start = System.nanoTime();
         try (ServerLauncher launcher =
                 new ServerLauncher(new LaunchOptions(options.workDir, QUOTA_BYTES, 4), programs)) {
-            List<ServerUnderTest> servers = new ArrayList<>();
             Map<String, Object> environment = new LinkedHashMap<>(Environment.describe(launcher));
             for (ServerProgram program : programs) {
                 if (program.name().equals(Recording.OURS)) {
                     environment.put("release", program.release().orElse("unknown release"));
                 }
             }
-            Recording recording = Recording.begin(profile, names(programs), environment);
-            recording.put(Recording.REPEAT_SECONDS, options.repeatTime().toSeconds());
-            if (options.endpoint != null) {
-                servers.add(
-                        ServerUnderTest.running(Recording.OURS, Endpoint.parse(options.endpoint), options.serverPid));
-                recording.skip(RestartRuns.ID, "the server was running before");
-            } else if (options.chosen(RestartRuns.ID)) {
-                RestartRuns.run(launcher, profile.rounds(), recording);
-            } else {
-                recording.skip(RestartRuns.ID, "not chosen for this run");
-            }
-            for (ServerProgram program : programs) {
-                servers.add(ServerUnderTest.leaderOf(launcher.startCluster(program, 1), launcher));
-            }
-            measure(servers, profile, launcher, recording);
-            launcher.stopAll();
-            measureOnNewClusters(programs, 3, ReportScenarios.ofThree(profile), launcher, recording);
-            List<ServerProgram> inMemory = programs.stream()
-                    .map(program ->
-                            program.name().equals(Recording.OURS) ? program.with("--storage-engine=memory") : program)
-                    .toList();
-            measureOnNewClusters(inMemory, 1, ReportScenarios.ofMemoryEngine(profile), launcher, recording);
-            if (options.chosen("jmh")) {
-                MicroBenchmarks.run(profile, launcher.dir(), recording);
-            }
-            recording.environment(
-                    "duration", String.format(Locale.ROOT, "%.1f minutes", (System.nanoTime() - start) / 60e9));
+            Recording fresh = Recording.begin(profile, names(programs), environment);
+            Recording recording = options.resume ? checkpoint.resume(fresh) : fresh;
+            recording.put(
+                    Recording.REPEAT_SECONDS,
+                    Math.max(
+                            recording.number(Recording.REPEAT_SECONDS),
+                            options.repeatTime().toSeconds()));
+            new ReportRun(options, launcher, recording, checkpoint).measure();
             return recording;
         }
     }
 
-    private void measure(List<ServerUnderTest> servers, Profile profile, ServerLauncher launcher, Recording recording) {
-        ReportRows measurement = new ReportRows(servers, profile, options::chosen, launcher.dir());
-        measurement.warmUp(1);
-        servers.forEach(one -> recording.putResources(one.name(), "before", one.resources()));
-        measurement.run(ReportScenarios.of(profile), options.repeatTime(), recording);
-        measurement.run(ReportScenarios.ofValueSizes(profile), options.repeatTime(), recording);
-        servers.forEach(one -> recording.putResources(one.name(), "after", one.resources()));
-        measurement.cleanUp();
-    }
-
-    private void measureOnNewClusters(
-            List<ServerProgram> programs,
-            int members,
-            List<WorkloadScenario> rows,
-            ServerLauncher launcher,
-            Recording recording) {
-        if (programs.isEmpty()) {
-            rows.forEach(row -> recording.skip(row.id(), "the server was running before"));
-        } else if (rows.stream().map(WorkloadScenario::id).noneMatch(options::chosen)) {
-            rows.forEach(row -> recording.skip(row.id(), "not chosen for this run"));
-        } else {
-            List<ServerUnderTest> leaders = programs.stream()
-                    .map(program -> ServerUnderTest.leaderOf(launcher.startCluster(program, members), launcher))
-                    .toList();
-            ReportRows measurement = new ReportRows(leaders, options.profile(), options::chosen, launcher.dir());
-            measurement.warmUp(members);
-            measurement.run(rows, options.repeatTime(), recording);
-            launcher.stopAll();
+    /** Returns the rows that failed, and JMH if it should have run but has no results. */
+    private List<String> missing(Recording recording) {
+        List<String> missing = new ArrayList<>(recording.rows());
+        missing.removeIf(row -> !recording.hasFailed(row));
+        String jmh = MicroBenchmarks.KEY;
+        if (options.chosen(jmh, jmh)
+                && options.profile().forks() > 0
+                && recording.object(jmh).isEmpty()) {
+            missing.add(jmh + " (" + MicroBenchmarks.missingReason(recording) + ")");
         }
+        return missing;
     }
 
     private static List<String> names(List<ServerProgram> programs) {

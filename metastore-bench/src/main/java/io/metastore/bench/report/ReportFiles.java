@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.zip.GZIPInputStream;
@@ -47,15 +48,22 @@ record ReportFiles(Path markdown) {
         }
     }
 
+    /** Replaces the compressed file atomically. */
+    static void save(Recording recording, Path figures) throws IOException {
+        Path temporary = figures.resolveSibling(figures.getFileName() + ".tmp");
+        try (OutputStream file = Files.newOutputStream(temporary);
+                OutputStream json = new GZIPOutputStream(file)) {
+            json.write(recording.toJson().getBytes(StandardCharsets.UTF_8));
+        }
+        Files.move(temporary, figures, StandardCopyOption.ATOMIC_MOVE);
+    }
+
     /** Writes the report, and also the recording if it is new. */
     void write(Recording recording, boolean isNew) throws IOException {
         Files.createDirectories(directory());
         if (isNew) {
             // Saves the figures first, so that a rendering failure does not lose them.
-            try (OutputStream file = Files.newOutputStream(figures());
-                    OutputStream json = new GZIPOutputStream(file)) {
-                json.write(recording.toJson().getBytes(StandardCharsets.UTF_8));
-            }
+            save(recording, figures());
         }
         Map<String, byte[]> charts = new LinkedHashMap<>();
         for (String name : Charts.ALL) {

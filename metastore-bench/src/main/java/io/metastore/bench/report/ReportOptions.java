@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 
 /** The options of {@code report}. */
 final class ReportOptions {
-    @Option(names = "--quick", description = "two rounds per row")
+    @Option(names = "--quick", description = "one or two rounds per row, with short sustained and mixed workloads")
     boolean quick;
 
     @Option(names = "--full", description = "more rounds, with five minutes of sustained load in each")
@@ -22,7 +22,7 @@ final class ReportOptions {
 
     @Option(
             names = "--repeat-seconds",
-            description = "time budget per row for repeating the noisiest rows (30; quick 0, full 120)")
+            description = "time budget per row for repeating the noisiest rows (0; full 120)")
     @Nullable
     Integer repeatSeconds;
 
@@ -57,13 +57,20 @@ final class ReportOptions {
     @Option(names = "--server-pid", defaultValue = "0", description = "server process whose CPU and memory to report")
     long serverPid;
 
-    @Option(names = "--only", split = ",", description = "measure only the rows with these ID prefixes")
+    @Option(
+            names = "--only",
+            split = ",",
+            description = "measure only the rows with these ID prefixes, or these parts: restart, one-member,"
+                    + " three-members, memory-engine, jmh")
     List<String> only = new ArrayList<>();
+
+    @Option(names = "--resume", description = "keep the rows that an unfinished run saved in --work-dir, if any")
+    boolean resume;
 
     @Option(
             names = "--work-dir",
             defaultValue = "metastore-bench-work",
-            description = "directory for temporary server data (${DEFAULT-VALUE})")
+            description = "directory for temporary server data and unfinished results (${DEFAULT-VALUE})")
     Path workDir = Path.of("");
 
     @Option(
@@ -90,6 +97,9 @@ final class ReportOptions {
         if (repeatSeconds != null && (repeatSeconds < 0 || repeatSeconds > 86_400)) {
             throw new IllegalArgumentException("--repeat-seconds from 0 to 86400, not " + repeatSeconds);
         }
+        if (resume && from != null) {
+            throw new IllegalArgumentException("--resume and --from cannot be combined");
+        }
         if (etcd != null && noEtcd) {
             throw new IllegalArgumentException("--etcd and --no-etcd cannot be combined");
         }
@@ -112,8 +122,8 @@ final class ReportOptions {
                 repeatSeconds != null ? repeatSeconds : profile().repeatSeconds());
     }
 
-    boolean chosen(String row) {
-        return only.isEmpty() || only.stream().anyMatch(row::startsWith);
+    boolean chosen(String part, String row) {
+        return only.isEmpty() || only.contains(part) || only.stream().anyMatch(row::startsWith);
     }
 
     /** Returns the etcd executable, or empty to measure MetaStore alone. */

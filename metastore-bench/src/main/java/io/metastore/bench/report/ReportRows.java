@@ -13,16 +13,18 @@ import io.metastore.bench.scenario.WorkloadScenario;
 import io.metastore.bench.workload.WorkloadResult;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /** Runs the report's scenarios with a {@link PairedRunner} and records their results. */
 final class ReportRows {
-    private static final Duration SETTLE = Duration.ofMillis(200);
+    private static final Duration AFTER_RESUME = Duration.ofMillis(20);
+    /** Clusters are not suspended, so the other one needs time to finish its work. */
+    private static final Duration BETWEEN_CLUSTERS = Duration.ofMillis(200);
+
+    private static final Duration AFTER_ERASE = Duration.ofMillis(100);
 
     /** Only this row's timeline is shown. Keeping all timelines would multiply the size of the recording. */
     private static final String WITH_TIMELINE = "w2";
@@ -35,28 +37,30 @@ final class ReportRows {
             "single --operation=txn");
 
     private final PairedRunner runner;
-    private final Profile profile;
-    private final Predicate<String> chosen;
+    private final int members;
+    private final Duration settle;
     private final Path dir;
 
-    ReportRows(List<ServerUnderTest> servers, Profile profile, Predicate<String> chosen, Path dir) {
+    ReportRows(List<ServerUnderTest> servers, int members, Path dir) {
         this.runner = new PairedRunner(servers, true);
-        this.profile = profile;
-        this.chosen = chosen;
+        this.members = members;
+        this.settle = members == 1 ? AFTER_RESUME : BETWEEN_CLUSTERS;
         this.dir = dir;
     }
 
-    /** Runs the warm-up once for each member, because the members share the machine. */
-    void warmUp(int members) {
-        List<String> workloads = new ArrayList<>();
-        WARM_UP.forEach(kind -> workloads.add(kind + " --seconds=" + profile.warmupSeconds() / WARM_UP.size()));
-        workloads.add("W4 --watchers=100 --shared-prefix --ops=" + profile.share(1_000));
-        for (int i = 0; i < members; i++) {
-            runner.run(
-                    i,
-                    SETTLE,
-                    server -> workloads.forEach(arguments -> workload(server, WorkloadScenario.of(arguments))));
-        }
+    /**
+     * MetaStore's warm-up runs once for each member, because their JIT compilers share the machine. etcd has nothing to
+     * compile, and gets a quarter of one warm-up.
+     */
+    void warmUp(Profile profile) {
+        runner.run(0, settle, server -> {
+            boolean jvm = server.name().equals(Recording.OURS);
+            double seconds = profile.warmupSeconds() / WARM_UP.size() / (jvm ? 1 : 4);
+            workload(server, WorkloadScenario.of("W4 --watchers=100 --shared-prefix --ops=" + profile.share(1_000)));
+            for (int i = 0; i < (jvm ? members : 1); i++) {
+                WARM_UP.forEach(kind -> workload(server, WorkloadScenario.of(kind + " --seconds=" + seconds)));
+            }
+        });
     }
 
     /**
@@ -65,27 +69,23 @@ final class ReportRows {
      *
      * @param repeatTime each row's contribution to a shared time budget; a repetition that has started always completes
      */
-    void run(List<WorkloadScenario> rows, Duration repeatTime, Recording recording) {
-        List<WorkloadScenario> measured = new ArrayList<>();
+    void run(List<WorkloadScenario> rows, Duration repeatTime, Recording recording, Consumer<String> afterRow) {
         for (WorkloadScenario row : rows) {
-            if (chosen.test(row.id())) {
-                measure(row, recording);
-                measured.add(row);
-            } else {
-                recording.skip(row.id(), "not chosen for this run");
-            }
+            measure(row, recording);
+            afterRow.accept(row.id());
         }
-        long endNanos = System.nanoTime() + repeatTime.toNanos() * measured.size();
-        Optional<WorkloadScenario> next = Repetition.next(measured, recording);
+        long endNanos = System.nanoTime() + repeatTime.toNanos() * rows.size();
+        Optional<WorkloadScenario> next = Repetition.next(rows, recording);
         while (next.isPresent() && System.nanoTime() < endNanos) {
             measure(next.get(), recording);
-            next = Repetition.next(measured, recording);
+            afterRow.accept(next.get().id());
+            next = Repetition.next(rows, recording);
         }
     }
 
     /** Deletes the report's keys, so that a server that was already running does not keep gigabytes of them. */
     void cleanUp() {
-        runner.run(0, SETTLE, server -> {
+        runner.run(0, settle, server -> {
             try {
                 erase(server);
             } catch (IllegalStateException e) {
@@ -99,21 +99,21 @@ final class ReportRows {
         recording.command(row.id(), "workload " + row.arguments());
         attempt(0, row, recording, server -> {
             erase(server);
-            Pause.millis(SETTLE.toMillis());
+            if (row.wantsWarmUp()) {
+                workload(server, row);
+            } else {
+                Pause.millis(AFTER_ERASE.toMillis());
+            }
         });
-        if (row.wantsWarmUp()) {
-            attempt(0, row, recording, server -> workload(server, row));
-        }
         int before = recording.runs(row.id(), Recording.OURS).size();
         for (int round = before; round < before + row.rounds(); round++) {
             attempt(round, row, recording, server -> recording.addRun(row.id(), server.name(), observed(server, row)));
         }
-        ServerLauncher.progress(recording.line(row.id()));
     }
 
     /** A failure stops the row on that server, so that only adjacent runs are ever paired. */
     private void attempt(int round, WorkloadScenario row, Recording recording, Consumer<ServerUnderTest> action) {
-        runner.run(round, SETTLE, server -> {
+        runner.run(round, settle, server -> {
             try {
                 if (recording.failure(row.id(), server.name()).isEmpty()) {
                     action.accept(server);

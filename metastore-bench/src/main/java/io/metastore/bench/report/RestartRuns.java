@@ -5,6 +5,7 @@ import io.metastore.bench.cluster.ServerProcess;
 import io.metastore.bench.cluster.ServerProgram;
 import io.metastore.bench.driver.Window;
 import io.metastore.bench.load.KeySpace;
+import io.metastore.bench.runner.PairedRunner;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,7 +23,7 @@ final class RestartRuns {
     static void run(ServerLauncher launcher, int rounds, Recording recording) {
         recording.command(ID, "report --only=" + ID);
         for (int i = 0; i < rounds; i++) {
-            for (ServerProgram program : launcher.programs()) {
+            for (ServerProgram program : PairedRunner.ordered(launcher.programs(), i)) {
                 try {
                     recording.addRun(ID, program.name(), run(launcher, program));
                 } catch (IllegalStateException e) {
@@ -50,7 +51,7 @@ final class RestartRuns {
                 .orThrow();
         times.put("restart_first_get_s", sinceStart(again));
         times.put("restart_ready_s", again.untilReady().toNanos() / 1e9);
-        launcher.stop(again);
+        launcher.kill(again);
         launcher.delete(again.dir());
         return new LinkedHashMap<>(Map.of("details", times));
     }

@@ -7,6 +7,7 @@ import io.metastore.bench.scenario.Profile;
 import io.metastore.bench.scenario.ReportScenarios;
 import io.metastore.bench.scenario.WorkloadScenario;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -119,7 +120,8 @@ final class ResultSections {
         return out
                 + analysis(
                         recording,
-                        "w3-ratio",
+                        "w3-capped",
+                        "These ratios are for `capped`",
                         "published there: about 96 % of the completed operations were GETs from a local map");
     }
 
@@ -236,7 +238,9 @@ final class ResultSections {
                         "The workloads of sections 1 to 5 on new servers, MetaStore with `--storage-engine=memory`",
                         "The Raft log is still fsynced before each write is acknowledged; etcd runs unchanged"))
                 .append("**Results:**\n");
-        for (WorkloadScenario row : ReportScenarios.ofMemoryEngine(profile)) {
+        List<WorkloadScenario> rows = new ArrayList<>(ReportScenarios.ofMemoryEngine(profile));
+        rows.sort(Comparator.comparing(WorkloadScenario::id));
+        for (WorkloadScenario row : rows) {
             String published = Headline.publishedOf(row.id().substring(ReportScenarios.MEMORY_ENGINE.length()));
             MeasureTable table = counts(new MeasureTable(recording, row.id()), "op/s", published)
                     .latencyAndCost("–");

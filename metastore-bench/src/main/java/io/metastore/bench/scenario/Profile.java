@@ -7,6 +7,8 @@ import java.util.List;
  *
  * @param rounds the alternations per row
  * @param curveRounds the alternations per point of a curve
+ * @param longRounds the alternations of the sustained and mixed workloads
+ * @param variantRounds the alternations of the long rows that vary a published workload
  * @param repeatSeconds the time budget per row for repeating the noisiest rows
  * @param percent the share of the published operation count, for workloads with a fixed count
  * @param forks the forks per JMH benchmark; 0 skips JMH
@@ -15,6 +17,8 @@ public record Profile(
         String name,
         int rounds,
         int curveRounds,
+        int longRounds,
+        int variantRounds,
         int repeatSeconds,
         double warmupSeconds,
         double sustainedSeconds,
@@ -32,10 +36,28 @@ public record Profile(
 
     /** A functional check that takes a few seconds. Its figures are meaningless. */
     public static final Profile MOMENT = new Profile(
-            "moment", 1, 1, 0, 0.1, 0.5, 0.1, 0.1, 0.05, 1, List.of(10), List.of(1, 8), List.of(100, 10_240), 0, 0);
+            "moment",
+            1,
+            1,
+            1,
+            1,
+            0,
+            0.1,
+            0.5,
+            0.1,
+            0.1,
+            0.05,
+            1,
+            List.of(10),
+            List.of(1, 8),
+            List.of(100, 10_240),
+            0,
+            0);
 
     public static final Profile QUICK = new Profile(
             "quick",
+            2,
+            1,
             2,
             1,
             0,
@@ -43,7 +65,7 @@ public record Profile(
             8,
             2,
             2,
-            1,
+            0.5,
             100,
             List.of(100, 1_000, 10_000),
             List.of(1, 10, 50, 256, 1_000),
@@ -53,14 +75,16 @@ public record Profile(
 
     public static final Profile STANDARD = new Profile(
             "standard",
-            5,
-            5,
-            30,
-            16,
-            30,
-            20,
+            3,
+            3,
             2,
             1,
+            0,
+            20,
+            30,
+            20,
+            1.5,
+            0.5,
             100,
             List.of(100, 1_000, 10_000),
             List.of(1, 50, 256, 1_000),
@@ -70,6 +94,8 @@ public record Profile(
 
     public static final Profile FULL = new Profile(
             "full",
+            5,
+            5,
             5,
             5,
             120,

@@ -22,6 +22,8 @@ public final class ReportScenarios {
     /** Returns the single-member rows with small values. */
     public static List<WorkloadScenario> of(Profile profile) {
         List<WorkloadScenario> rows = new ArrayList<>();
+        // The long mixed rows come first, because they complete the JIT warm-up for the short rows.
+        mixed(profile, rows);
         for (String operation : List.of("put", "get", "lease", "txn")) {
             clients(operation, "-clients-", profile, rows);
         }
@@ -34,8 +36,8 @@ public final class ReportScenarios {
     /** Returns the value-size rows. They run last, because large values grow the heap and change the GC frequency. */
     public static List<WorkloadScenario> ofValueSizes(Profile profile) {
         List<WorkloadScenario> rows = new ArrayList<>();
-        String time = seconds(profile.singleSeconds());
         for (int bytes : profile.valueBytes()) {
+            String time = window(profile, bytes > 100_000);
             for (String operation : List.of("get", "put")) {
                 rows.add(new WorkloadScenario(
                         operation + "-bytes-" + bytes,
@@ -71,18 +73,23 @@ public final class ReportScenarios {
                 .toList();
     }
 
+    private static void mixed(Profile profile, List<WorkloadScenario> rows) {
+        for (String mode : List.of("capped", "ratio", "exact")) {
+            rows.add(new WorkloadScenario(
+                    "w3-" + mode,
+                    "W3 --workers=30 --mode=" + mode + seconds(profile.mixedSeconds()),
+                    mode.equals("ratio") ? profile.variantRounds() : profile.longRounds()));
+        }
+    }
+
     private static void workloads(Profile profile, List<WorkloadScenario> rows) {
         int rounds = profile.rounds();
         int pairs = profile.share(1_000);
         rows.add(new WorkloadScenario("w1", "W1 --workers=50 --ops=" + pairs, rounds));
-        rows.add(new WorkloadScenario("w1-100", "W1 --workers=100 --ops=" + pairs, profile.curveRounds()));
+        rows.add(new WorkloadScenario("w1-100", "W1 --workers=100 --ops=" + pairs, profile.variantRounds()));
         String sustained = seconds(profile.sustainedSeconds());
-        rows.add(new WorkloadScenario("w2", "W2 --workers=20" + sustained, rounds));
-        rows.add(new WorkloadScenario("w2-rate", "W2 --workers=20 --rate=2000" + sustained, profile.curveRounds()));
-        for (String mode : List.of("exact", "capped", "ratio")) {
-            rows.add(new WorkloadScenario(
-                    "w3-" + mode, "W3 --workers=30 --mode=" + mode + seconds(profile.mixedSeconds()), rounds));
-        }
+        rows.add(new WorkloadScenario("w2", "W2 --workers=20" + sustained, profile.longRounds()));
+        rows.add(new WorkloadScenario("w2-rate", "W2 --workers=20 --rate=2000" + sustained, profile.variantRounds()));
         for (int watchers : profile.watchers()) {
             int puts = profile.share(Math.max(1_000, watchers / 5));
             rows.add(new WorkloadScenario(
@@ -104,7 +111,7 @@ public final class ReportScenarios {
 
     /** These rows are short because the client dominates them. It needs a longer warm-up than the servers. */
     private static void throughJetcd(Profile profile, List<WorkloadScenario> rows) {
-        String client = " --client=jetcd --warmup-seconds=" + 2 * profile.warmupSeconds();
+        String client = " --client=jetcd --warmup-seconds=" + 1.5 * profile.warmupSeconds();
         String time = seconds(profile.jetcdSeconds()) + client;
         rows.add(new WorkloadScenario("w1-jetcd", "W1 --workers=50" + time, profile.rounds()));
         rows.add(new WorkloadScenario("w2-jetcd", "W2 --workers=20" + time, profile.rounds()));
@@ -138,7 +145,7 @@ public final class ReportScenarios {
                             clients,
                             Math.min(clients, 50),
                             keys(operation, clients),
-                            seconds(profile.singleSeconds())),
+                            window(profile, clients > 100)),
                     profile.curveRounds()));
         }
     }
@@ -152,6 +159,11 @@ public final class ReportScenarios {
                 String.format(
                         Locale.ROOT, " --keys=%d %sclients", CURVE_KEYS / clients, WorkloadScenario.KEY_PREFIX_OPTION);
         };
+    }
+
+    /** Doubles the window for operations that can take 100 ms or more. */
+    private static String window(Profile profile, boolean slowOperations) {
+        return seconds(profile.singleSeconds() * (slowOperations ? 2 : 1));
     }
 
     private static String seconds(double seconds) {

@@ -1,6 +1,7 @@
 package io.metastore.bench.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.bench.CommandRun;
 import io.metastore.bench.scenario.Profile;
@@ -9,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -172,31 +174,77 @@ class ReportCommandTest {
     }
 
     @Test
-    void measuresARunningMember() throws Exception {
+    void resumeKeepsMeasuredRowsAndRetriesFailedOnes() throws Exception {
         Path data = dir.resolve("data");
         try (MetaStoreServer server =
                 MetaStoreServer.builder().name("report").dataDir(data).build().start()) {
-            CommandRun run = report(
-                    "--profile=moment",
-                    "--only=w1,w4,lease",
-                    "--endpoint=" + server.clientEndpoints().get(0),
-                    "--work-dir=" + dir.resolve("work"),
-                    "--out=" + dir.resolve("m.md"));
-            assertThat(run.err()).isEmpty();
-            assertThat(run.exitCode()).isZero();
+            Recording first = resume(server, "w1,w4");
+            assertThat(first.isMeasured("lease")).isFalse();
+            first.fail("w4-10", Recording.OURS, "3 events were lost");
+            new Checkpoint(dir.resolve("work")).save(first);
+
+            Recording second = resume(server, "w1,w4,lease");
+            assertThat(second.runs("w1", Recording.OURS)).hasSize(1).isEqualTo(first.runs("w1", Recording.OURS));
+            assertThat(second.runs("w4-10", Recording.OURS))
+                    .hasSize(1)
+                    .isNotEqualTo(first.runs("w4-10", Recording.OURS));
+            assertThat(second.hasFailed("w4-10")).isFalse();
         }
 
         String report = Files.readString(dir.resolve("m.md"));
         assertThat(report)
                 .doesNotContain("PENDING")
+                .contains("measured in 2 runs", "in an earlier attempt: 3 events were lost", "*Status*: incomplete")
                 .contains("| Failed operations | 0 | not measured: no etcd was given | – |")
                 .containsPattern("\\| LEASE \\| MetaStore \\| [0-9,.]+ \\|")
                 .contains("not measured: not chosen for this run", "not measured: the server was running before");
-        assertThat(dir.resolve("work")).isEmptyDirectory();
+        assertThat(dir.resolve("work").toFile().list()).containsExactly("unfinished-report.json.gz");
 
         // The recording must reproduce the report.
         report("--from=" + dir.resolve("performance-report/figures.json.gz"), "--out=" + dir.resolve("again.md"));
         assertThat(dir.resolve("again.md")).hasSameTextualContentAs(dir.resolve("m.md"), StandardCharsets.UTF_8);
+    }
+
+    private Recording resume(MetaStoreServer server, String rows) throws Exception {
+        CommandRun run = report(
+                "--profile=moment",
+                "--resume",
+                "--only=" + rows,
+                "--endpoint=" + server.clientEndpoints().get(0),
+                "--work-dir=" + dir.resolve("work"),
+                "--out=" + dir.resolve("m.md"));
+        assertThat(run.err()).isEmpty();
+        assertThat(run.exitCode()).isZero();
+        return ReportFiles.read(dir.resolve("performance-report/figures.json.gz"));
+    }
+
+    @Test
+    void refusesToResumeAnotherProfileOrMachine() {
+        Checkpoint checkpoint = new Checkpoint(dir);
+        checkpoint.save(emptyRecording(Profile.STANDARD, "a"));
+
+        assertThatThrownBy(() -> checkpoint.resume(emptyRecording(Profile.QUICK, "a")))
+                .hasMessageEndingWith("its profile is 'standard', not 'quick'");
+        assertThatThrownBy(() -> checkpoint.resume(emptyRecording(Profile.STANDARD, "b")))
+                .hasMessageEndingWith("its machine is 'a', not 'b'");
+    }
+
+    @Test
+    void statesTheRoundsAndTheRangeOfTheRatios() {
+        Recording recording = emptyRecording(Profile.STANDARD, "a");
+        recording.command("w2", "workload W2");
+        for (int rate : List.of(180, 220)) {
+            recording.addRun("w2", Recording.OURS, Map.of("rows", List.of(Map.of("per_second", rate))));
+            recording.addRun("w2", Recording.ETCD, Map.of("rows", List.of(Map.of("per_second", 100))));
+        }
+
+        assertThat(MarkdownReport.of(recording))
+                .contains("| 2 | 1 | 20.0 |", "| `w2` | 2 | `metastore-bench workload W2` |");
+    }
+
+    private static Recording emptyRecording(Profile profile, String machine) {
+        return Recording.begin(
+                profile, List.of(Recording.ETCD, Recording.OURS), new HashMap<>(Map.of("machine", machine)));
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.metastore.bench.jmh;
 
+import io.metastore.server.files.FileTrees;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.server.MetaStoreServer;
@@ -78,6 +79,6 @@ public class Member {
         channels.forEach(ManagedChannel::shutdownNow);
         channels.clear();
         server.close();
-        Scratch.delete(directory);
+        FileTrees.delete(directory);
     }
 }

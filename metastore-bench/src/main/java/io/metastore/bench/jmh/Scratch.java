@@ -19,11 +19,4 @@ final class Scratch {
         return Files.createTempDirectory(parent, "jmh-");
     }
 
-    static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
-    }
 }

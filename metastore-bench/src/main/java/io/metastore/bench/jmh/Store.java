@@ -1,5 +1,6 @@
 package io.metastore.bench.jmh;
 
+import io.metastore.server.files.FileTrees;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
@@ -82,6 +83,6 @@ public class Store {
     public void close() throws IOException {
         state.close();
         bytes.close();
-        Scratch.delete(directory);
+        FileTrees.delete(directory);
     }
 }

@@ -116,7 +116,7 @@ final class BenchmarkSections {
         }
         return "### Value Size Impact\n\nEight workers on four connections, random values, sixteen keys each. The server's limit of a request is 1.5 MiB.\n\n"
                 + Markdown.table(curveColumns("Value Size", PUT_AND_GET), rows)
-                + image(recording, Charts.VALUE_SIZE, "throughput by size of value");
+                + ResultSections.chart(recording, Charts.VALUE_SIZE, "throughput by size of value");
     }
 
     private static String clients(Recording recording, Profile profile) {
@@ -131,7 +131,7 @@ final class BenchmarkSections {
                 + Markdown.table(curveColumns("Clients", PUT_AND_GET), rows)
                 + "\nA transaction creates an absent key; a lease is granted, gets a key, and is revoked: three calls.\n\n"
                 + Markdown.table(curveColumns("Clients", TXN_AND_LEASE), others)
-                + image(recording, Charts.CLIENTS, "throughput by clients");
+                + ResultSections.chart(recording, Charts.CLIENTS, "throughput by clients");
     }
 
     private static String threeMembers(Recording recording, Profile profile) {
@@ -176,11 +176,6 @@ final class BenchmarkSections {
         return cells;
     }
 
-    private static String image(Recording recording, String name, String title) {
-        return Charts.has(recording, name)
-                ? "\n![%s](performance-report/%s.png)\n".formatted(title, name)
-                : "\nNo chart of %s: too few figures were recorded.\n".formatted(title);
-    }
 
     private static String bytes(int bytes) {
         return bytes >= 1 << 20 ? (bytes >> 20) + "MB" : bytes >= 1 << 10 ? (bytes >> 10) + "KB" : bytes + "B";

@@ -156,10 +156,6 @@ final class Recording {
         return Optional.ofNullable(row(row).get("command")).map(Object::toString);
     }
 
-    /** Returns the optional comment that is stored with the row. */
-    Optional<String> note(String row) {
-        return Optional.ofNullable(row(row).get("note")).map(Object::toString);
-    }
 
     List<Map<String, Object>> runs(String row, String server) {
         List<Map<String, Object>> runs = new ArrayList<>();

@@ -280,7 +280,7 @@ final class ResultSections {
                 .line("Test duration, s", Figure.SECONDS);
     }
 
-    private static String chart(Recording recording, String name, String title) {
+    static String chart(Recording recording, String name, String title) {
         return Charts.has(recording, name)
                 ? "\n![%s](performance-report/%s.png)\n".formatted(title, name)
                 : "\nNo chart of %s: too few figures were recorded.\n".formatted(title);
@@ -294,7 +294,6 @@ final class ResultSections {
                 .ratio(row, Figure.PER_SECOND)
                 .ifPresent(r -> lines.add("Throughput against etcd: " + Numbers.text(r)));
         recording.ratio(row, Figure.P99_MICROS).ifPresent(r -> lines.add("P99 against etcd: " + Numbers.text(r)));
-        recording.note(row).ifPresent(lines::add);
         for (String line : more) {
             if (!line.isEmpty()) {
                 lines.add(line);

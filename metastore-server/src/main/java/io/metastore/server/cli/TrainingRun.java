@@ -1,5 +1,6 @@
 package io.metastore.server.cli;
 
+import io.metastore.server.files.FileTrees;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
@@ -56,7 +57,7 @@ final class TrainingRun {
                 new TrainingRun(directory, client).train();
             } finally {
                 client.destroyForcibly().waitFor();
-                delete(directory);
+                FileTrees.delete(directory);
             }
             out.println("training complete");
             return 0;
@@ -210,11 +211,4 @@ final class TrainingRun {
         }
     }
 
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        }
-    }
 }

@@ -41,9 +41,4 @@ final class GoNumber {
         return whole ? BigDecimal.valueOf((long) value) : new BigDecimal(Double.toString(value));
     }
 
-    static String text(double value) {
-        StringBuilder text = new StringBuilder();
-        append(text, value);
-        return text.toString();
-    }
 }

@@ -55,7 +55,4 @@ final class PeerAddresses {
         return "https".equals(url.getScheme());
     }
 
-    Set<Long> listed() {
-        return listed.keySet();
-    }
 }

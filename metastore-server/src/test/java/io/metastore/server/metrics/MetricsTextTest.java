@@ -40,7 +40,9 @@ class MetricsTextTest {
         "-Infinity, -Inf",
     })
     void numbersAreWrittenAsGoWritesThem(double value, String text) {
-        assertThat(GoNumber.text(value)).isEqualTo(text);
+        StringBuilder actual = new StringBuilder();
+GoNumber.append(actual, value);
+assertThat(actual).hasToString(text);
     }
 
     @Test

@@ -41,9 +41,6 @@ public final class ClientEventLoop implements AutoCloseable {
         loop = group.next();
     }
 
-    public List<Http2Connection> connect(Endpoint endpoint, Access access, int count) {
-        return connect(endpoint, access, count, LARGE_WINDOW_BYTES);
-    }
 
     /** Opens connections, and returns once the server's settings are known on each. */
     public List<Http2Connection> connect(Endpoint endpoint, Access access, int count, int windowBytes) {

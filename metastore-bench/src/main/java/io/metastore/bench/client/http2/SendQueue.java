@@ -92,7 +92,4 @@ final class SendQueue {
         }
     }
 
-    int waiting() {
-        return waiting.size();
-    }
 }

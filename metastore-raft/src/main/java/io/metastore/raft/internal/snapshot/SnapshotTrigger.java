@@ -35,19 +35,11 @@ public final class SnapshotTrigger {
     private @Nullable CompletableFuture<Void> running;
     private @Nullable CompletableFuture<Void> following;
 
-    /**
-     * For a state that the last snapshot fully covers.
-     *
-     * @param sending whether a follower is receiving a snapshot
-     */
-    SnapshotTrigger(
-            Executor executor, Consumer<Closure> take, long everyEntries, long everyBytes, BooleanSupplier sending) {
-        this(executor, take, everyEntries, everyBytes, sending, 0, 0);
-    }
 
     /**
      * Resumes the counts from before the restart; otherwise frequent restarts would prevent log compaction.
      *
+     * @param sending whether a follower is receiving a snapshot
      * @param entries applied since the last snapshot, and {@code bytes} of them
      */
     public SnapshotTrigger(

@@ -20,7 +20,7 @@ class SnapshotTriggerTest {
             },
             10,
             1000,
-            () -> sending);
+            () -> sending, 0, 0);
 
     @Test
     void triggersOnEntryCountOrBytes() {

@@ -34,13 +34,7 @@ public final class ResponseHeaders {
                 .toByteArray();
     }
 
-    public long clusterId() {
-        return clusterId;
-    }
 
-    public long memberId() {
-        return memberId;
-    }
 
     public long term() {
         return term.getAsLong();

@@ -1,12 +1,12 @@
 package io.metastore.bench.jmh;
 
-import io.metastore.server.files.FileTrees;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
+import io.metastore.server.files.FileTrees;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

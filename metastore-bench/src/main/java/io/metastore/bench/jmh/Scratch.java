@@ -3,8 +3,6 @@ package io.metastore.bench.jmh;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /**
  * Temporary data directories under {@code -Dmetastore.bench.dir}. The default is {@code target}, because the system's
@@ -18,5 +16,4 @@ final class Scratch {
         Files.createDirectories(parent);
         return Files.createTempDirectory(parent, "jmh-");
     }
-
 }

@@ -176,7 +176,6 @@ final class BenchmarkSections {
         return cells;
     }
 
-
     private static String bytes(int bytes) {
         return bytes >= 1 << 20 ? (bytes >> 20) + "MB" : bytes >= 1 << 10 ? (bytes >> 10) + "KB" : bytes + "B";
     }

@@ -156,7 +156,6 @@ final class Recording {
         return Optional.ofNullable(row(row).get("command")).map(Object::toString);
     }
 
-
     List<Map<String, Object>> runs(String row, String server) {
         List<Map<String, Object>> runs = new ArrayList<>();
         if (row(row).get(server) instanceof List<?> list) {

@@ -1,9 +1,9 @@
 package io.metastore.server.cli;
 
-import io.metastore.server.files.FileTrees;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.data.StartException;
+import io.metastore.server.files.FileTrees;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +21,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * {@code metastore train}: the AOT/CDS training run. Most of its load goes to three members with mutual TLS, which it also
@@ -210,5 +208,4 @@ final class TrainingRun {
             }
         }
     }
-
 }

@@ -40,5 +40,4 @@ final class GoNumber {
         boolean whole = value == Math.rint(value) && Math.abs(value) < 1L << 53;
         return whole ? BigDecimal.valueOf((long) value) : new BigDecimal(Double.toString(value));
     }
-
 }

@@ -4,7 +4,6 @@ import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -54,5 +53,4 @@ final class PeerAddresses {
     private static boolean isTls(URI url) {
         return "https".equals(url.getScheme());
     }
-
 }

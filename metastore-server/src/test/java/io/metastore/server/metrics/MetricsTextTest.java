@@ -41,8 +41,8 @@ class MetricsTextTest {
     })
     void numbersAreWrittenAsGoWritesThem(double value, String text) {
         StringBuilder actual = new StringBuilder();
-GoNumber.append(actual, value);
-assertThat(actual).hasToString(text);
+        GoNumber.append(actual, value);
+        assertThat(actual).hasToString(text);
     }
 
     @Test

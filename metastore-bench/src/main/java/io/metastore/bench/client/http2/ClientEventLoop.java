@@ -41,7 +41,6 @@ public final class ClientEventLoop implements AutoCloseable {
         loop = group.next();
     }
 
-
     /** Opens connections, and returns once the server's settings are known on each. */
     public List<Http2Connection> connect(Endpoint endpoint, Access access, int count, int windowBytes) {
         List<Http2Connection> connections = new ArrayList<>();

@@ -91,5 +91,4 @@ final class SendQueue {
             waiting.removeIf(w -> w.stream == stream);
         }
     }
-
 }

@@ -35,7 +35,6 @@ public final class SnapshotTrigger {
     private @Nullable CompletableFuture<Void> running;
     private @Nullable CompletableFuture<Void> following;
 
-
     /**
      * Resumes the counts from before the restart; otherwise frequent restarts would prevent log compaction.
      *

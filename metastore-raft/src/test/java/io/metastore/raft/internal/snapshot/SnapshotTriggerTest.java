@@ -20,7 +20,9 @@ class SnapshotTriggerTest {
             },
             10,
             1000,
-            () -> sending, 0, 0);
+            () -> sending,
+            0,
+            0);
 
     @Test
     void triggersOnEntryCountOrBytes() {

@@ -34,8 +34,6 @@ public final class ResponseHeaders {
                 .toByteArray();
     }
 
-
-
     public long term() {
         return term.getAsLong();
     }

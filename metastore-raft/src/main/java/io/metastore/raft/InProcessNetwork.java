@@ -118,9 +118,9 @@ public final class InProcessNetwork implements PeerTransport {
                 reply.failed(new ConnectException(String.format(Locale.ROOT, "no member %x", to)));
                 return;
             }
-            AtomicBoolean told = new AtomicBoolean();
+            AtomicBoolean completed = new AtomicBoolean();
             Runnable tooLate = () -> {
-                if (told.compareAndSet(false, true)) {
+                if (completed.compareAndSet(false, true)) {
                     reply.failed(new TimeoutException(String.format(Locale.ROOT, "no response from %x", to)));
                 }
             };
@@ -136,16 +136,16 @@ public final class InProcessNetwork implements PeerTransport {
             }
             listener.handle(from, method, body, new Reply() {
                 @Override
-                public void answered(byte[] answer) {
-                    if (!cut.test(to, self) && told.compareAndSet(false, true)) {
+                public void answered(byte[] response) {
+                    if (!cut.test(to, self) && completed.compareAndSet(false, true)) {
                         timeout.cancel(false);
-                        reply.answered(answer);
+                        reply.answered(response);
                     }
                 }
 
                 @Override
                 public void failed(Exception why) {
-                    if (told.compareAndSet(false, true)) {
+                    if (completed.compareAndSet(false, true)) {
                         timeout.cancel(false);
                         reply.failed(why);
                     }

@@ -84,10 +84,10 @@ public final class ReadBarrier {
     /** Whether the last round failed. */
     private boolean failing;
     /** Start time of the last round that a quorum acknowledged. */
-    private long answeredNanos;
+    private long lastResponseNanos;
 
     /** Rounds whose read index has not been applied yet. */
-    private final List<Round> behind = new ArrayList<>();
+    private final List<Round> awaitingApply = new ArrayList<>();
 
     private boolean sweepScheduled;
     private boolean closed;
@@ -104,7 +104,7 @@ public final class ReadBarrier {
         this.timer = timer;
         this.timeoutNanos = timeoutNanos;
         this.roundTimeoutNanos = roundTimeoutNanos;
-        this.answeredNanos = System.nanoTime() - roundTimeoutNanos;
+        this.lastResponseNanos = System.nanoTime() - roundTimeoutNanos;
     }
 
     /** Whether a read can use the applied state now, without {@link #pass}. */
@@ -136,7 +136,7 @@ public final class ReadBarrier {
      * quarter of the round timeout, or until a peer disconnects, so a successor may have been leader for that long.
      */
     public void confirmLead(Runnable ok, Consumer<RaftException> failed) {
-        Runnable answered = () -> {
+        Runnable onConfirmed = () -> {
             if (source.leads()) {
                 ok.run();
             } else {
@@ -144,16 +144,16 @@ public final class ReadBarrier {
                         new RaftException.Refused(RaftException.Reason.NOT_LEADER, "this member is not the leader"));
             }
         };
-        if (wasJustAnswered()) {
-            answered.run();
+        if (hasRecentResponse()) {
+            onConfirmed.run();
         } else {
-            enter(answered, failed, false, timeoutNanos);
+            enter(onConfirmed, failed, false, timeoutNanos);
         }
     }
 
-    private boolean wasJustAnswered() {
+    private boolean hasRecentResponse() {
         synchronized (lock) {
-            return !closed && System.nanoTime() - answeredNanos < roundTimeoutNanos / 4;
+            return !closed && System.nanoTime() - lastResponseNanos < roundTimeoutNanos / 4;
         }
     }
 
@@ -175,10 +175,10 @@ public final class ReadBarrier {
         if (refused != null) {
             failed.accept(refused);
         }
-        ask(round);
+        requestReadIndex(round);
     }
 
-    /** Returns the next round if one is due. The caller must start it with {@link #ask}. */
+    /** Returns the next round if one is due. The caller must start it with {@link #requestReadIndex}. */
     private @Nullable Round beginRound() {
         if (running != null || retrying || next.isEmpty()) {
             return null;
@@ -189,7 +189,7 @@ public final class ReadBarrier {
         return round;
     }
 
-    private void ask(@Nullable Round round) {
+    private void requestReadIndex(@Nullable Round round) {
         if (round != null) {
             source.findIndex(index -> found(round, index), reason -> retry(round));
         }
@@ -205,18 +205,18 @@ public final class ReadBarrier {
             running = null;
             failing = false;
             if (round.reusable) {
-                answeredNanos = round.giveUpNanos - roundTimeoutNanos;
+                lastResponseNanos = round.giveUpNanos - roundTimeoutNanos;
             }
             round.index = index;
             round.reads.removeIf(read -> !read.ofState && confirmed.add(read));
-            behind.add(round);
+            awaitingApply.add(round);
             awaited = Math.min(awaited, index);
             following = beginRound();
         }
         confirmed.forEach(Read::pass);
         // Read after setting awaited: the apply thread reports any later progress.
         passReached(source.appliedIndex());
-        ask(following);
+        requestReadIndex(following);
     }
 
     private void passReached(long applied) {
@@ -263,7 +263,7 @@ public final class ReadBarrier {
             if (running != null) {
                 running.reusable = false;
             }
-            answeredNanos = System.nanoTime() - roundTimeoutNanos;
+            lastResponseNanos = System.nanoTime() - roundTimeoutNanos;
         }
     }
 
@@ -273,7 +273,7 @@ public final class ReadBarrier {
             retrying = false;
             round = beginRound();
         }
-        ask(round);
+        requestReadIndex(round);
     }
 
     /** Called on the apply thread; the reads continue elsewhere. */
@@ -293,7 +293,7 @@ public final class ReadBarrier {
     private List<Read> takeReached(long applied) {
         List<Read> reached = new ArrayList<>();
         long lowest = Long.MAX_VALUE;
-        for (Iterator<Round> rounds = behind.iterator(); rounds.hasNext(); ) {
+        for (Iterator<Round> rounds = awaitingApply.iterator(); rounds.hasNext(); ) {
             Round round = rounds.next();
             if (round.index <= applied) {
                 reached.addAll(round.reads);
@@ -320,8 +320,8 @@ public final class ReadBarrier {
         synchronized (lock) {
             long now = System.nanoTime();
             takeLate(next, now, late);
-            behind.forEach(round -> takeLate(round.reads, now, late));
-            behind.removeIf(round -> round.reads.isEmpty());
+            awaitingApply.forEach(round -> takeLate(round.reads, now, late));
+            awaitingApply.removeIf(round -> round.reads.isEmpty());
             Round unanswered = running;
             if (unanswered != null) {
                 takeLate(unanswered.reads, now, late);
@@ -331,7 +331,7 @@ public final class ReadBarrier {
                 }
             }
             sweepScheduled = false;
-            if (!next.isEmpty() || !behind.isEmpty() || running != null) {
+            if (!next.isEmpty() || !awaitingApply.isEmpty() || running != null) {
                 scheduleSweep();
             }
         }
@@ -383,8 +383,8 @@ public final class ReadBarrier {
                 waiting.addAll(running.reads);
                 running = null;
             }
-            behind.forEach(round -> waiting.addAll(round.reads));
-            behind.clear();
+            awaitingApply.forEach(round -> waiting.addAll(round.reads));
+            awaitingApply.clear();
             awaited = Long.MAX_VALUE;
         }
         waiting.forEach(read -> read.fail(stopped()));

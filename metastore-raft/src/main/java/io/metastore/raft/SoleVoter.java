@@ -52,7 +52,7 @@ public final class SoleVoter {
             throws IOException, RaftStartException {
         Vote vote = Vote.read(Directories.meta(config.dir()));
         if (vote == null) {
-            throw nothingThere(config);
+            throw emptyLogError(config);
         }
         LogOptions options =
                 LogOptions.DEFAULT.withFsync(config.fsync()).withHighWaterMark(Directories.highWaterMark(config.dir()));
@@ -67,7 +67,7 @@ public final class SoleVoter {
                 return; // killed between its first vote and its first entry: it starts as the sole voter anyway
             }
             if (last == 0) {
-                throw nothingThere(config);
+                throw emptyLogError(config);
             }
             long term = vote.term() + 1;
             // Write the vote first: a vote older than the log is treated as corruption.
@@ -75,14 +75,14 @@ public final class SoleVoter {
             LogEntry alone = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
             alone.setId(new LogId(last + 1, term));
             alone.setPeers(List.of(PeerIds.of(config.memberId())));
-            LogEntry behind = new LogEntry(EntryType.ENTRY_TYPE_DATA);
-            behind.setId(new LogId(last + 2, term));
-            behind.setData(data);
-            log.append(last + 1, List.of(JraftLogStorage.encode(alone), JraftLogStorage.encode(behind)));
+            LogEntry dataEntry = new LogEntry(EntryType.ENTRY_TYPE_DATA);
+            dataEntry.setId(new LogId(last + 2, term));
+            dataEntry.setData(data);
+            log.append(last + 1, List.of(JraftLogStorage.encode(alone), JraftLogStorage.encode(dataEntry)));
         }
     }
 
-    private static RaftStartException nothingThere(RaftConfig config) {
+    private static RaftStartException emptyLogError(RaftConfig config) {
         return new RaftStartException("the raft log in %s holds nothing to go on from".formatted(config.dir()));
     }
 }

@@ -26,7 +26,7 @@ import java.util.function.LongFunction;
 /** Members of one group in one JVM, each with a counter that survives its restarts. */
 public final class LocalGroup implements AutoCloseable {
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     public final InProcessNetwork network = new InProcessNetwork();
     public PeerTransport transport = network;
@@ -196,7 +196,7 @@ public final class LocalGroup implements AutoCloseable {
     }
 
     public static void eventually(String what, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE_NANOS;
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
             assertThat(System.nanoTime()).as("not in time: " + what).isLessThan(deadline);
             LockSupport.parkNanos(1_000_000);

@@ -24,7 +24,7 @@ class MembershipChangeTest {
     private LocalGroup group;
 
     /** Creates a group with a long election timeout, so that a busy machine causes no leader change. */
-    private LocalGroup patientGroup(int members) {
+    private LocalGroup groupWithLongTimeout(int members) {
         LocalGroup made = new LocalGroup(dir, members);
         made.electionTimeout = Duration.ofSeconds(2);
         return made;
@@ -39,7 +39,7 @@ class MembershipChangeTest {
     /** jraft starts the election timer neither for a learner nor on its promotion. */
     @Test
     void restartedLearnerCanBeElectedAfterPromotion() throws Exception {
-        group = patientGroup(3);
+        group = groupWithLongTimeout(3);
         group.start(1);
         group.start(2);
         long leader = group.awaitLeader();
@@ -63,7 +63,7 @@ class MembershipChangeTest {
 
     @Test
     void removedMemberIsNeededUntilItsRemovalIsCommitted() throws Exception {
-        group = patientGroup(2).startAll();
+        group = groupWithLongTimeout(2).startAll();
         long leader = group.awaitLeader();
         long leaving = 3 - leader;
         RaftNode left = group.node(leader);
@@ -82,7 +82,7 @@ class MembershipChangeTest {
     /** If the leader crashed with the only copy of the entry that removes it, neither member could be elected. */
     @Test
     void leaderOfTwoTransfersLeadershipInsteadOfRemovingItself() throws Exception {
-        group = patientGroup(2).startAll();
+        group = groupWithLongTimeout(2).startAll();
         long leader = group.awaitLeader();
         long other = 3 - leader;
 
@@ -98,7 +98,7 @@ class MembershipChangeTest {
     /** The new leader may lose leadership before it changes the configuration. */
     @Test
     void reelectedLeaderOfTwoStillDoesNotRemoveItself() throws Exception {
-        group = patientGroup(2).startAll();
+        group = groupWithLongTimeout(2).startAll();
         long leader = group.awaitLeader();
         long other = 3 - leader;
         RaftMembers withoutLeader = RaftMembers.ofVoters(Set.of(other));
@@ -119,7 +119,7 @@ class MembershipChangeTest {
 
     @Test
     void followerLearnsThatARemovedMemberIsNoLongerNeeded() throws Exception {
-        group = patientGroup(3).startAll();
+        group = groupWithLongTimeout(3).startAll();
         long leader = group.awaitLeader();
         long staying = leader % 3 + 1;
         long leaving = staying % 3 + 1;
@@ -132,7 +132,7 @@ class MembershipChangeTest {
 
     @Test
     void aVoterThatMissedAPromotionElectsThePromotedMember() throws Exception {
-        group = patientGroup(4).startAll();
+        group = groupWithLongTimeout(4).startAll();
         long a = group.awaitLeader();
         long b = a % 4 + 1;
         long c = b % 4 + 1;
@@ -155,7 +155,7 @@ class MembershipChangeTest {
 
     @Test
     void aRestartedLearnerOfASoleVoterAppliesItsLogWithoutNewWrites() throws Exception {
-        group = patientGroup(2).startAll();
+        group = groupWithLongTimeout(2).startAll();
         long leader = group.awaitLeader();
         long learner = 3 - leader;
         group.change(leader, Set.of(leader), Set.of());
@@ -171,7 +171,7 @@ class MembershipChangeTest {
 
     @Test
     void aJointConfigurationHasNoCommittedVoters() throws Exception {
-        group = patientGroup(2).startAll();
+        group = groupWithLongTimeout(2).startAll();
         long leader = group.awaitLeader();
         RaftNode node = group.node(leader);
         assertThat(node.isCommittedVoter(leader)).isTrue();

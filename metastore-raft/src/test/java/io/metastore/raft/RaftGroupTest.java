@@ -165,7 +165,7 @@ class RaftGroupTest {
     }
 
     @Test
-    void sharesRoundsAmongManyReads() throws Exception {
+    void concurrentReadsShareReadIndexRounds() throws Exception {
         group.startAll();
         long follower = group.awaitFollower();
         long leader = group.awaitLeader();

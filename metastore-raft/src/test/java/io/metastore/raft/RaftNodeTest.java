@@ -356,7 +356,7 @@ class RaftNodeTest {
         assertThat(fatal).isEmpty();
     }
 
-    /** Saving any state that was not prepared blocks proposals. */
+    /** Proposals block while the snapshot saves entries that were applied after its preparation. */
     @Test
     void repeatsSnapshotPreparationForEntriesAppliedMeanwhile() throws Exception {
         CompletableFuture<RaftNode> running = new CompletableFuture<>();

@@ -23,12 +23,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class ReadBarrierTest {
 
-    private record Asked(LongConsumer found, Consumer<String> failed) {}
+    private record IndexRequest(LongConsumer found, Consumer<String> failed) {}
 
     /** Records ReadIndex requests, so that the test can respond to them. */
     private static final class Quorum implements ReadIndexSource {
 
-        final List<Asked> asked = new CopyOnWriteArrayList<>();
+        final List<IndexRequest> requests = new CopyOnWriteArrayList<>();
         volatile boolean alone;
         volatile boolean leads = true;
         volatile long applied = 10;
@@ -41,7 +41,7 @@ class ReadBarrierTest {
 
         @Override
         public void findIndex(LongConsumer found, Consumer<String> failed) {
-            asked.add(new Asked(found, failed));
+            requests.add(new IndexRequest(found, failed));
         }
 
         @Override
@@ -82,14 +82,14 @@ class ReadBarrierTest {
         quorum.alone = true;
         assertThat(barrier.isOpen()).isTrue();
         assertThat(read()).isDone();
-        assertThat(quorum.asked).isEmpty();
+        assertThat(quorum.requests).isEmpty();
     }
 
     @Test
     void passesWhenTheReadIndexIsAlreadyApplied() {
         CompletableFuture<Void> read = read();
         assertThat(read).isNotDone();
-        quorum.asked.get(0).found.accept(10);
+        quorum.requests.get(0).found.accept(10);
         assertThat(read).isDone();
     }
 
@@ -97,7 +97,7 @@ class ReadBarrierTest {
     void catchUpIgnoresTheReadTimeout() throws Exception {
         barrier = new ReadBarrier(quorum, timer, TimeUnit.SECONDS.toNanos(1), TimeUnit.HOURS.toNanos(1));
         CompletableFuture<Void> caughtUp = barrier.catchUp();
-        quorum.asked.get(0).found.accept(20);
+        quorum.requests.get(0).found.accept(20);
         assertThatThrownBy(read()::get).hasMessageContaining("in time");
         assertThat(caughtUp).isNotDone();
 
@@ -118,23 +118,23 @@ class ReadBarrierTest {
         CompletableFuture<Void> first = read();
         CompletableFuture<Void> second = read();
         CompletableFuture<Void> third = read();
-        assertThat(quorum.asked).as("one round at a time").hasSize(1);
+        assertThat(quorum.requests).as("one round at a time").hasSize(1);
 
-        quorum.asked.get(0).found.accept(10);
+        quorum.requests.get(0).found.accept(10);
         assertThat(first).isDone();
         assertThat(second).as("came after the round had begun").isNotDone();
-        assertThat(quorum.asked).hasSize(2);
+        assertThat(quorum.requests).hasSize(2);
 
-        quorum.asked.get(1).found.accept(10);
+        quorum.requests.get(1).found.accept(10);
         assertThat(second).isDone();
         assertThat(third).isDone();
-        assertThat(quorum.asked).hasSize(2);
+        assertThat(quorum.requests).hasSize(2);
     }
 
     @Test
     void waitsUntilTheReadIndexIsApplied() throws Exception {
         CompletableFuture<Void> read = read();
-        quorum.asked.get(0).found.accept(12);
+        quorum.requests.get(0).found.accept(12);
         assertThat(read).isNotDone();
         quorum.applied = 11;
         barrier.applied(11);
@@ -154,25 +154,25 @@ class ReadBarrierTest {
     void confirmsLeadershipWithoutWaitingForApply() {
         CompletableFuture<Void> confirmed = confirmLead();
         assertThat(confirmed).isNotDone();
-        quorum.asked.get(0).found.accept(12);
+        quorum.requests.get(0).found.accept(12);
         assertThat(confirmed).isCompleted();
     }
 
     /** A client renews thousands of leases one after another. */
     @Test
     void reusesARoundForLeadershipChecksButNotForReads() {
-        List<String> told = new CopyOnWriteArrayList<>();
-        barrier.confirmLead(() -> told.add("first"), why -> told.add("failed"));
-        assertThat(told).isEmpty();
-        quorum.asked.get(0).found.accept(10);
+        List<String> results = new CopyOnWriteArrayList<>();
+        barrier.confirmLead(() -> results.add("first"), why -> results.add("failed"));
+        assertThat(results).isEmpty();
+        quorum.requests.get(0).found.accept(10);
 
-        barrier.confirmLead(() -> told.add("second"), why -> told.add("failed"));
-        assertThat(told).containsExactly("first", "second");
-        assertThat(quorum.asked).hasSize(1);
+        barrier.confirmLead(() -> results.add("second"), why -> results.add("failed"));
+        assertThat(results).containsExactly("first", "second");
+        assertThat(quorum.requests).hasSize(1);
 
-        barrier.pass(() -> told.add("read"), why -> told.add("failed"));
-        assertThat(told).doesNotContain("read");
-        assertThat(quorum.asked).hasSize(2);
+        barrier.pass(() -> results.add("read"), why -> results.add("failed"));
+        assertThat(results).doesNotContain("read");
+        assertThat(quorum.requests).hasSize(2);
     }
 
     /** A ReadIndex response can also come from the new leader. */
@@ -180,7 +180,7 @@ class ReadBarrierTest {
     void doesNotConfirmLostLeadership() {
         CompletableFuture<Void> confirmed = confirmLead();
         quorum.leads = false;
-        quorum.asked.get(0).found.accept(12);
+        quorum.requests.get(0).found.accept(12);
         assertThat(confirmed).isCompletedExceptionally();
     }
 
@@ -190,8 +190,8 @@ class ReadBarrierTest {
         var unused = read();
         for (int failed = 0; failed < 3; failed++) {
             int round = failed;
-            eventually("asked again", () -> quorum.asked.size() > round);
-            quorum.asked.get(round).failed.accept("no leader");
+            eventually("asked again", () -> quorum.requests.size() > round);
+            quorum.requests.get(round).failed.accept("no leader");
         }
         assertThat(barrier.failures()).isEqualTo(1);
 
@@ -201,17 +201,17 @@ class ReadBarrierTest {
     /** jraft reports a failed round while holding a lock that it also takes to return the applied index. */
     @Test
     void readsTheAppliedIndexWithoutHoldingTheBarrierLock() throws Exception {
-        CompletableFuture<Boolean> told = new CompletableFuture<>();
+        CompletableFuture<Boolean> results = new CompletableFuture<>();
         CompletableFuture<Void> read = read();
-        quorum.whileLookingUp =
-                () -> told.complete(endsSoon(() -> quorum.asked.get(0).failed.accept("not yet")));
-        assertThat(told.get(10, TimeUnit.SECONDS)).as("by the sweep").isTrue();
+        quorum.whileLookingUp = () ->
+                results.complete(endsSoon(() -> quorum.requests.get(0).failed.accept("not yet")));
+        assertThat(results.get(10, TimeUnit.SECONDS)).as("by the sweep").isTrue();
 
         quorum.whileLookingUp = () -> {};
-        eventually("a second round", () -> quorum.asked.size() == 2);
+        eventually("a second round", () -> quorum.requests.size() == 2);
         List<Boolean> whileFound = new CopyOnWriteArrayList<>();
         quorum.whileLookingUp = () -> whileFound.add(endsSoon(this::read));
-        quorum.asked.get(1).found.accept(10);
+        quorum.requests.get(1).found.accept(10);
         assertThat(whileFound).as("when the index is found").isNotEmpty().doesNotContain(false);
         assertThat(read).isDone();
     }
@@ -232,7 +232,7 @@ class ReadBarrierTest {
     @Test
     void detectsAnIndexAppliedWithoutNotification() throws Exception {
         CompletableFuture<Void> read = read();
-        quorum.asked.get(0).found.accept(12);
+        quorum.requests.get(0).found.accept(12);
         quorum.applied = 13;
         read.get(10, TimeUnit.SECONDS);
     }
@@ -240,10 +240,10 @@ class ReadBarrierTest {
     @Test
     void retriesAFailedRound() throws Exception {
         CompletableFuture<Void> read = read();
-        quorum.asked.get(0).failed.accept("no leader");
-        eventually("second round", () -> quorum.asked.size() == 2);
+        quorum.requests.get(0).failed.accept("no leader");
+        eventually("second round", () -> quorum.requests.size() == 2);
         assertThat(read).isNotDone();
-        quorum.asked.get(1).found.accept(10);
+        quorum.requests.get(1).found.accept(10);
         read.get(10, TimeUnit.SECONDS);
     }
 
@@ -251,11 +251,11 @@ class ReadBarrierTest {
     void retriesARoundThatTimesOut() {
         hurry();
         CompletableFuture<Void> read = read();
-        eventually("second round", () -> quorum.asked.size() > 1);
-        quorum.asked.get(0).found.accept(5);
+        eventually("second round", () -> quorum.requests.size() > 1);
+        quorum.requests.get(0).found.accept(5);
         assertThat(read).as("the answer came too late to count").isNotDone();
         eventually("an answer in time", () -> {
-            quorum.asked.get(quorum.asked.size() - 1).found.accept(10);
+            quorum.requests.get(quorum.requests.size() - 1).found.accept(10);
             return read.isDone();
         });
         assertThat(read).isCompleted();
@@ -276,7 +276,7 @@ class ReadBarrierTest {
     void failsAReadWhoseIndexIsNotAppliedInTime() {
         hurry();
         CompletableFuture<Void> read = read();
-        quorum.asked.get(0).found.accept(100);
+        quorum.requests.get(0).found.accept(100);
         assertThatThrownBy(() -> read.get(10, TimeUnit.SECONDS)).cause().isInstanceOf(RaftException.Refused.class);
     }
 
@@ -284,7 +284,7 @@ class ReadBarrierTest {
     void closeFailsAllReads() {
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         reads.add(read());
-        quorum.asked.get(0).found.accept(100);
+        quorum.requests.get(0).found.accept(100);
         reads.add(read());
         reads.add(read());
         barrier.close();
@@ -300,8 +300,8 @@ class ReadBarrierTest {
                 },
                 why -> {});
         CompletableFuture<Void> other = read();
-        quorum.asked.get(0).found.accept(10);
-        quorum.asked.get(1).found.accept(10);
+        quorum.requests.get(0).found.accept(10);
+        quorum.requests.get(1).found.accept(10);
         assertThat(other).isDone();
     }
 
@@ -321,12 +321,12 @@ class ReadBarrierTest {
     void confirmationIsNotReusedAfterADisconnect() {
         barrier.confirmLead(() -> {}, why -> {});
         barrier.forgetConfirmation();
-        quorum.asked.get(0).found.accept(10);
+        quorum.requests.get(0).found.accept(10);
         barrier.confirmLead(() -> {}, why -> {});
-        quorum.asked.get(1).found.accept(10);
+        quorum.requests.get(1).found.accept(10);
         barrier.forgetConfirmation();
         barrier.confirmLead(() -> {}, why -> {});
 
-        assertThat(quorum.asked).hasSize(3);
+        assertThat(quorum.requests).hasSize(3);
     }
 }

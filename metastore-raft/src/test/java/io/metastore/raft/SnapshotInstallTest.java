@@ -114,7 +114,7 @@ class SnapshotInstallTest {
         CompletableFuture<Call> install = new CompletableFuture<>();
         CompletableFuture<Call> kept = new CompletableFuture<>();
         CompletableFuture<Void> closed = new CompletableFuture<>();
-        AtomicInteger askedInVain = new AtomicInteger();
+        AtomicInteger failedRequests = new AtomicInteger();
         tap = call -> {
             if (isInstall(call)) {
                 if (install.complete(call)) {
@@ -122,7 +122,7 @@ class SnapshotInstallTest {
                     return;
                 }
                 if (closed.complete(null)) {
-                    askedInVain.incrementAndGet();
+                    failedRequests.incrementAndGet();
                     kept.join().passOn();
                 }
             } else if (isPartOfState(call)) {
@@ -131,7 +131,7 @@ class SnapshotInstallTest {
                     return;
                 }
                 if (part(call).getReaderId() == part(kept.join()).getReaderId()) {
-                    askedInVain.incrementAndGet();
+                    failedRequests.incrementAndGet();
                 }
             }
             call.passOn();
@@ -141,7 +141,7 @@ class SnapshotInstallTest {
 
         awaitSnapshotAtLateMember();
         assertThat(closed).isDone();
-        assertThat(askedInVain).hasValue(1);
+        assertThat(failedRequests).hasValue(1);
     }
 
     /** A heartbeat overtakes a probe while the leader compacts its log. Unpatched jraft then sends only heartbeats. */

@@ -120,9 +120,9 @@ class EmbeddingTest {
                         .start())
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("couldn't find local name \"n\"");
-        try (MetaStoreServer founder =
+        try (MetaStoreServer initial =
                 builder("n", StorageEngine.ROCKSDB).build().start()) {
-            put(founder, "k", "v");
+            put(initial, "k", "v");
         }
 
         try (MetaStoreServer again = builder("n", StorageEngine.ROCKSDB)
@@ -451,9 +451,9 @@ class EmbeddingTest {
     /** For example, the disk with the log was not mounted. */
     @Test
     void memberKeepsItsIdentityWhenItsLogReappears() throws Exception {
-        try (MetaStoreServer founder =
+        try (MetaStoreServer initial =
                 builder("n", StorageEngine.ROCKSDB).build().start()) {
-            put(founder, "k", "v");
+            put(initial, "k", "v");
         }
         Path log = directory.resolve("n/member/raft");
         Path elsewhere = directory.resolve("elsewhere");

@@ -111,7 +111,7 @@ final class SingleOperation {
         long each = (readKeys() + workers - 1L) / workers;
         Phase phase = session.run("fill", new Plan(workers, each, plan.time().plusSeconds(60), 0), scripts);
         if (phase.recorder().errors().total() > 0 || !phase.failures().isEmpty()) {
-            throw new IllegalStateException("could not put what is to be read: %s %s"
+            throw new IllegalStateException("failed to preload the keys to read: %s %s"
                     .formatted(phase.recorder().errors().byText(), phase.failures()));
         }
     }

@@ -46,7 +46,7 @@ final class ChangeTimer {
                 return;
             }
             changed = false;
-            schedule(); // from here, so that steady writes need not wake this thread
+            schedule(); // rearming on the timer thread saves the writer from waking it
         }
         task.run();
     }

@@ -114,7 +114,7 @@ public final class SegmentedLog implements AutoCloseable {
             }
             supply.deleteLeftovers();
             SegmentedLog opened = new SegmentedLog(options, disk, background, supply, mark, recovery);
-            opened.requireNotBehind(mark.position());
+            opened.requireLogReaches(mark.position());
             if (options.highWaterMark() != null) {
                 HighWaterMark.verify(options.highWaterMark(), dir, opened.durable);
             }
@@ -136,7 +136,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    private void requireNotBehind(StableMark.@Nullable Position mark) throws IOException {
+    private void requireLogReaches(StableMark.@Nullable Position mark) throws IOException {
         StableMark.Position now = positionNow();
         if (mark != null && now.isBehind(mark)) {
             throw new LogDamagedException(
@@ -325,7 +325,7 @@ public final class SegmentedLog implements AutoCloseable {
             payloadBytes = Math.addExact(payloadBytes, bytes);
             to++;
         }
-        makeRoom(Frame.sizeOf(payloadBytes));
+        ensureCapacity(Frame.sizeOf(payloadBytes));
         List<LogRecord> batch = records.subList(from, to);
         Frame frame = buffer.put(index.last() + 1, batch, payloadBytes);
         int frameOffset = (int) active.end;
@@ -354,7 +354,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     /** Makes the next segment the active one if a frame of {@code size} does not fit before the seal. */
-    private void makeRoom(int size) throws IOException {
+    private void ensureCapacity(int size) throws IOException {
         if (active.free() >= (long) size + Frame.HEADER_BYTES) {
             return;
         }
@@ -432,7 +432,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     private void control(Frame.Type type, long at) throws IOException {
-        makeRoom(Frame.HEADER_BYTES);
+        ensureCapacity(Frame.HEADER_BYTES);
         active.writeControl(type, at, disk);
         noteDurable();
     }

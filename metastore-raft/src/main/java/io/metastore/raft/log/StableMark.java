@@ -50,8 +50,8 @@ final class StableMark implements AutoCloseable {
                 return;
             }
         }
-        boolean whole = buffer.getLong(0) == MAGIC && buffer.getInt(CRC_OFFSET) == Frame.crc(buffer, 0, CRC_OFFSET);
-        if (whole && buffer.getLong(8) > sequence) {
+        boolean intact = buffer.getLong(0) == MAGIC && buffer.getInt(CRC_OFFSET) == Frame.crc(buffer, 0, CRC_OFFSET);
+        if (intact && buffer.getLong(8) > sequence) {
             sequence = buffer.getLong(8);
             position = new Position(buffer.getLong(16), buffer.getLong(24), buffer.getLong(32));
         }

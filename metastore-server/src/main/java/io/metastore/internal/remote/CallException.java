@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A failed gRPC call, and what its status says about repeating it. */
+/** A failed gRPC call, classified by whether it is safe to retry. */
 public final class CallException extends RuntimeException {
     private static final Map<String, EtcdError> BY_TEXT =
             Stream.of(EtcdError.values()).collect(Collectors.toUnmodifiableMap(EtcdError::text, error -> error));

@@ -59,8 +59,8 @@ public final class HostLookup extends NameResolver {
     /** gRPC retries with backoff if a host is unresolved or unreachable. */
     @Override
     public void refresh() {
-        Listener2 told = Objects.requireNonNull(listener, "not started");
-        lookups.execute(() -> told.onResult(
+        Listener2 currentListener = Objects.requireNonNull(listener, "not started");
+        lookups.execute(() -> currentListener.onResult(
                 ResolutionResult.newBuilder().setAddressesOrError(find()).build()));
     }
 

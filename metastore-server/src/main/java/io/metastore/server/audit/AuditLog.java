@@ -43,7 +43,7 @@ public final class AuditLog implements AutoCloseable {
     private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     /** The most lines in one batch: about one polling interval at full load. */
-    private static final int LINES_TOGETHER = 20_000;
+    private static final int LINES_PER_WRITE = 20_000;
 
     /** Large enough for the notes of a typical call. */
     private static final int ONE_CALL_BYTES = 256;
@@ -72,8 +72,8 @@ public final class AuditLog implements AutoCloseable {
     // Confined to the writer thread.
     private final Deque<AuditPage> collected = new ArrayDeque<>();
     private @Nullable AuditLines out;
-    private boolean mayHaveHalfALine;
-    private long toldLost;
+    private boolean mayEndInPartialLine;
+    private long lostNotedInFile;
     private long retryAt;
 
     // Confined to the thread that calls report().
@@ -113,7 +113,7 @@ public final class AuditLog implements AutoCloseable {
         AuditLog log = new AuditLog(target, InstantSource.system(), threads, endOfTurn, bufferBytes);
         log.out = new AuditLines(openFirst(file, target));
         log.toPipe = !Files.isRegularFile(file);
-        log.mayHaveHalfALine = !log.toPipe && endsWithinALine(file);
+        log.mayEndInPartialLine = !log.toPipe && endsWithinALine(file);
         log.thread.start();
         return log;
     }
@@ -266,8 +266,8 @@ public final class AuditLog implements AutoCloseable {
     private boolean writeNext() {
         long lostNow = lost.sum();
         // After a failure, try one page: another failure then loses as few lines as possible.
-        List<AuditPage> next = nextPages(retryAt != 0 ? 1 : LINES_TOGETHER);
-        if (next.isEmpty() && lostNow == toldLost) {
+        List<AuditPage> next = nextPages(retryAt != 0 ? 1 : LINES_PER_WRITE);
+        if (next.isEmpty() && lostNow == lostNotedInFile) {
             return false;
         }
         write(next, lostNow);
@@ -294,25 +294,25 @@ public final class AuditLog implements AutoCloseable {
                 lines = new AuditLines(target.open());
                 out = lines;
             }
-            if (mayHaveHalfALine) {
+            if (mayEndInPartialLine) {
                 lines.endCutLine();
             }
-            if (lostNow > toldLost) {
-                lines.lost(lostNow - toldLost, nanosAtZero + System.nanoTime());
+            if (lostNow > lostNotedInFile) {
+                lines.lost(lostNow - lostNotedInFile, nanosAtZero + System.nanoTime());
                 lines.flush();
-                toldLost = lostNow;
+                lostNotedInFile = lostNow;
             }
             for (AuditPage page : next) {
                 page.writeTo(lines);
             }
             lines.flush();
             written.add(count);
-            mayHaveHalfALine = false;
+            mayEndInPartialLine = false;
             retryAt = 0;
         } catch (IOException | RuntimeException failed) {
             failure = failed instanceof IOException io ? io : new IOException(failed);
             lost.add(count); // some may have reached the file
-            mayHaveHalfALine = out != null || mayHaveHalfALine;
+            mayEndInPartialLine = out != null || mayEndInPartialLine;
             retryAt = System.nanoTime() + RETRY_NANOS;
             closeTarget();
         } finally {

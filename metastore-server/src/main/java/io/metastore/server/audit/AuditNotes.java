@@ -44,7 +44,7 @@ final class AuditNotes {
     /** Encodes a completed call without retaining its request. Adds nothing if encoding throws. */
     void add(AuditRecord record) {
         int before = notes.size();
-        boolean whole = false;
+        boolean complete = false;
         try {
             if (origin == null
                     || record.startNanos != startNanos
@@ -62,9 +62,9 @@ final class AuditNotes {
                 notes.counted(KEY, key);
             }
             count++;
-            whole = true;
+            complete = true;
         } finally {
-            if (!whole) {
+            if (!complete) {
                 truncate(before);
             }
         }

@@ -108,15 +108,15 @@ public final class AuditRecord {
     public AuditRecord answer(Message message) {
         revision = Revisions.of(message);
         if (message instanceof LeaseGrantResponse granted
-                && request instanceof LeaseGrantRequest asked
-                && asked.getID() == 0) {
+                && request instanceof LeaseGrantRequest grantRequest
+                && grantRequest.getID() == 0) {
             grantedLease = granted.getID();
         }
         return this;
     }
 
-    public AuditRecord revision(long ofAnswer) {
-        revision = ofAnswer;
+    public AuditRecord revision(long responseRevision) {
+        revision = responseRevision;
         return this;
     }
 

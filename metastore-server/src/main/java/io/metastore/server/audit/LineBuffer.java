@@ -64,7 +64,7 @@ final class LineBuffer {
         return Arrays.copyOf(bytes, size);
     }
 
-    private void room(int more) {
+    private void ensureCapacity(int more) {
         if (bytes.length - size < more) {
             bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, size + more));
         }
@@ -74,7 +74,7 @@ final class LineBuffer {
     @SuppressWarnings("deprecation") // bulk-copies the low byte of each character, which suffices for ASCII
     LineBuffer raw(String text) {
         int length = text.length();
-        room(length);
+        ensureCapacity(length);
         text.getBytes(0, length, bytes, size);
         size += length;
         return this;
@@ -82,7 +82,7 @@ final class LineBuffer {
 
     /** Appends one ASCII character unescaped, which is much cheaper than a bulk copy. */
     LineBuffer raw(char ascii) {
-        room(1);
+        ensureCapacity(1);
         put(ascii);
         return this;
     }
@@ -97,14 +97,14 @@ final class LineBuffer {
     }
 
     LineBuffer raw(byte[] json, int from, int length) {
-        room(length);
+        ensureCapacity(length);
         System.arraycopy(json, from, bytes, size, length);
         size += length;
         return this;
     }
 
     LineBuffer fixed64(long value) {
-        room(Long.BYTES);
+        ensureCapacity(Long.BYTES);
         LONGS.set(bytes, size, value);
         size += Long.BYTES;
         return this;
@@ -117,7 +117,7 @@ final class LineBuffer {
     /** Appends a type byte, a four-byte length and the raw content. */
     void counted(char mark, ByteString content) {
         int length = content.size();
-        room(1 + Integer.BYTES + length);
+        ensureCapacity(1 + Integer.BYTES + length);
         put(mark);
         INTS.set(bytes, size, length);
         content.copyTo(bytes, size + Integer.BYTES);
@@ -130,7 +130,7 @@ final class LineBuffer {
 
     /** Reserves four bytes for a length prefix. Returns the argument for {@link #endCounted}. */
     int beginCounted() {
-        room(Integer.BYTES);
+        ensureCapacity(Integer.BYTES);
         size += Integer.BYTES;
         return size;
     }
@@ -144,7 +144,7 @@ final class LineBuffer {
     }
 
     LineBuffer number(long value) {
-        room(MAX_NUMBER_BYTES);
+        ensureCapacity(MAX_NUMBER_BYTES);
         if (value < 0) {
             return raw(Long.toString(value));
         }
@@ -157,7 +157,7 @@ final class LineBuffer {
 
     /** Appends the last digits of a non-negative number, padded with leading zeros. */
     LineBuffer digits(long value, int digits) {
-        room(digits);
+        ensureCapacity(digits);
         long rest = value;
         int end = size + digits;
         for (; end - size > 1; end -= 2) {
@@ -176,7 +176,7 @@ final class LineBuffer {
     /** Appends a quoted JSON string. */
     LineBuffer text(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        room(2 + 6 * utf8.length);
+        ensureCapacity(2 + 6 * utf8.length);
         put('"');
         for (byte octet : utf8) {
             if (octet == '"' || octet == '\\') {
@@ -197,7 +197,7 @@ final class LineBuffer {
      * escaping then doubles every backslash again.
      */
     LineBuffer key(ByteString key, int length) {
-        room(2 + 5 * length);
+        ensureCapacity(2 + 5 * length);
         put('"');
         (length == key.size() ? key : key.substring(0, length)).copyTo(bytes, size);
         if (copyPlain(bytes, size, length)) {
@@ -213,7 +213,7 @@ final class LineBuffer {
 
     /** Appends a range of an array as a quoted, escaped key. */
     LineBuffer key(byte[] key, int from, int length) {
-        room(2 + 5 * length);
+        ensureCapacity(2 + 5 * length);
         put('"');
         if (copyPlain(key, from, length)) {
             size += length;

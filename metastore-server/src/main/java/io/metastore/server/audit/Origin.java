@@ -24,28 +24,28 @@ public final class Origin {
     public static final Attributes.Key<Origin> OF_CONNECTION = Attributes.Key.create("metastore-origin");
 
     private final @Nullable SocketAddress address;
-    private final @Nullable String told;
+    private final @Nullable String forwardedAddress;
     private final @Nullable String certificate;
     /**
      * Caches the latest user, who nearly always makes the next call too. Races are harmless, because each value is
      * correct for the user that it names.
      */
-    private @Nullable Who who;
+    private @Nullable EncodedUser lastUser;
 
     /** The encoded audit fields of one user at this origin. */
-    private static final class Who {
+    private static final class EncodedUser {
         private final String user;
         private final byte[] json;
 
-        Who(String user, byte[] json) {
+        EncodedUser(String user, byte[] json) {
             this.user = user;
             this.json = json;
         }
     }
 
-    private Origin(@Nullable SocketAddress address, @Nullable String told, @Nullable String certificate) {
+    private Origin(@Nullable SocketAddress address, @Nullable String forwardedAddress, @Nullable String certificate) {
         this.address = address;
-        this.told = told;
+        this.forwardedAddress = forwardedAddress;
         this.certificate = certificate;
     }
 
@@ -93,8 +93,8 @@ public final class Origin {
      * The client's address and port; {@code in-process} for the embedding application.
      */
     public String remote() {
-        if (told != null) {
-            return told.substring(told.indexOf(' ') + 1);
+        if (forwardedAddress != null) {
+            return forwardedAddress.substring(forwardedAddress.indexOf(' ') + 1);
         }
         return address instanceof InProcessSocketAddress ? "in-process" : text(address);
     }
@@ -103,7 +103,7 @@ public final class Origin {
      * The client's address; null for a non-network client.
      */
     public @Nullable InetAddress ip() {
-        if (told == null) {
+        if (forwardedAddress == null) {
             return address instanceof InetSocketAddress inet ? inet.getAddress() : null;
         }
         String remote = remote();
@@ -114,15 +114,17 @@ public final class Origin {
      * The component that called on the client's behalf; empty for a direct call.
      */
     public String via() {
-        return told == null ? "" : told.substring(0, Math.max(0, told.indexOf(' ')));
+        return forwardedAddress == null
+                ? ""
+                : forwardedAddress.substring(0, Math.max(0, forwardedAddress.indexOf(' ')));
     }
 
     /** Returns the line's fields from the user up to the method name, cached per user and connection. */
     byte[] who(String user) {
-        Who last = who;
+        EncodedUser last = lastUser;
         if (last == null || !last.user.equals(user)) {
-            last = new Who(user, json(user));
-            who = last;
+            last = new EncodedUser(user, json(user));
+            lastUser = last;
         }
         return last.json;
     }

@@ -140,8 +140,8 @@ final class RequestDetail {
             id("lease", grant.getID());
         } else if (request instanceof LeaseRevokeRequest revoke) {
             id("lease", revoke.getID());
-        } else if (request instanceof LeaseTimeToLiveRequest ask) {
-            id("lease", ask.getID());
+        } else if (request instanceof LeaseTimeToLiveRequest timeToLive) {
+            id("lease", timeToLive.getID());
         } else if (request instanceof LeaseKeepAliveRequest keepAlive) {
             id("lease", keepAlive.getID());
         }

@@ -12,12 +12,12 @@ final class Revisions {
 
     private Revisions() {}
 
-    static long of(Message answer) {
-        FieldDescriptor field = answer.getDescriptorForType().findFieldByNumber(HEADER_FIELD);
+    static long of(Message response) {
+        FieldDescriptor field = response.getDescriptorForType().findFieldByNumber(HEADER_FIELD);
         return field != null
                         && !field.isRepeated()
                         && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-                        && answer.getField(field) instanceof ResponseHeader header
+                        && response.getField(field) instanceof ResponseHeader header
                 ? header.getRevision()
                 : 0;
     }

@@ -145,7 +145,7 @@ final class EtcdMembership {
                         other.id() == member.id() || Collections.disjoint(other.peerUrls(), member.peerUrls()));
     }
 
-    /** Database records without a place in the Raft configuration are left from before a restore, and are dropped. */
+    /** Drops members that are in the database but not in the Raft configuration: they predate a restore. */
     private List<Member> reconcile() throws IOException {
         EtcdConfState replayed = EtcdConfState.of(members.values());
         EtcdConfState stored = database.configuration();

@@ -20,7 +20,7 @@ import java.util.Optional;
 
 /** Builds a member directory from an etcd database in a staging directory, ready to be renamed into the data directory. */
 final class StagedMember {
-    /** As after etcdutl's restore, whose log has one entry of this term for each member. */
+    /** The initial Raft term. etcdutl's restore writes one log entry per member with this term. */
     private static final long TERM = 1;
 
     private final Path staging;

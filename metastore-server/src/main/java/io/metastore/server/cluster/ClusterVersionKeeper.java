@@ -23,7 +23,7 @@ public final class ClusterVersionKeeper {
     private final MemberStore members;
     private final BooleanSupplier leads;
     private final Function<Command, CompletableFuture<Outcome>> submit;
-    private CompletableFuture<Void> underWay = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> inFlight = CompletableFuture.completedFuture(null);
 
     public ClusterVersionKeeper(
             MemberStore members, BooleanSupplier leads, Function<Command, CompletableFuture<Outcome>> submit) {
@@ -37,11 +37,11 @@ public final class ClusterVersionKeeper {
         String committed = members.clusterVersion();
         String target = members.downgradeTarget();
         String due = target.isEmpty() ? Version.CLUSTER : target;
-        if (!leads.getAsBoolean() || !underWay.isDone() || committed.isEmpty() || committed.equals(due)) {
+        if (!leads.getAsBoolean() || !inFlight.isDone() || committed.isEmpty() || committed.equals(due)) {
             return;
         }
         LOG.info("updating cluster version from={} to={}", committed, due);
-        underWay = submit.apply(new Command.SetClusterVersion(due)).handle((outcome, failure) -> {
+        inFlight = submit.apply(new Command.SetClusterVersion(due)).handle((outcome, failure) -> {
             if (failure == null) {
                 LOG.info("cluster version is updated cluster-version={}", due);
             } else {

@@ -19,8 +19,8 @@ final class ConfChangePlanner {
     private ConfChangePlanner() {}
 
     /**
-     * The next configuration; the same if there is nothing to do. The leader is removed last: of two voters it first
-     * transfers leadership, and if both were leaving they would pass it back and forth.
+     * Returns the next configuration, or the current one if no change is needed. The leader is removed last. With two
+     * voters it must first transfer leadership, so two departing voters would otherwise pass it back and forth.
      *
      * @param caughtUp whether a learner has nearly all of the log
      */

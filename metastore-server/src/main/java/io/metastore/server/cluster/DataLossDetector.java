@@ -76,15 +76,15 @@ public final class DataLossDetector {
 
     /** Whether local state confirms a peer's report that this member has served. */
     synchronized boolean isRemembered(long reporter) {
-        boolean toldByStranger = alone
+        boolean reportedByUnknownPeer = alone
                 && members.members().size() <= 1
                 && members.removed().isEmpty()
                 && members.find(reporter).isEmpty();
         boolean young = begins && nanoTime.getAsLong() - sinceNanos < YOUNG.toNanos();
-        if (!served || (toldByStranger && young)) {
+        if (!served || (reportedByUnknownPeer && young)) {
             lost = true;
             onLoss.run();
         }
-        return served && !toldByStranger;
+        return served && !reportedByUnknownPeer;
     }
 }

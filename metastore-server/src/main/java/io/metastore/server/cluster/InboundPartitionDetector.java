@@ -65,7 +65,7 @@ public final class InboundPartitionDetector {
             uncalled = true;
             sinceNanos = now;
         } else if (now - sinceNanos >= timeoutNanos && handOver.getAsBoolean()) {
-            LOG.warn("other members cannot call this leader, one of them is to lead members={}", silent);
+            LOG.warn("other members cannot call this leader; transferring leadership members={}", silent);
             // Back off: if they cannot connect to any peer, leadership returns, and each attempt stalls writes.
             timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT.toNanos());
             sinceNanos = now;

@@ -52,9 +52,9 @@ public final class MemberAttributesPublisher {
      *
      * @throws StartException if this member was removed, or stops first
      */
-    public void publish(Member me, List<Member> founders) throws StartException, InterruptedException {
-        if (members.members().isEmpty() && !founders.isEmpty()) {
-            agree(new Command.FoundCluster(founders));
+    public void publish(Member me, List<Member> initialMembers) throws StartException, InterruptedException {
+        if (members.members().isEmpty() && !initialMembers.isEmpty()) {
+            agree(new Command.FoundCluster(initialMembers));
         }
         Member published = members.find(me.id())
                 .map(known -> known.started(me.name(), me.clientUrls()))

@@ -23,7 +23,7 @@ public final class MemberListFlusher {
     private static final Logger LOG = LoggerFactory.getLogger(MemberListFlusher.class);
 
     private final MemberStore members;
-    private final BooleanSupplier hasRoom;
+    private final BooleanSupplier hasFreeSpace;
     private final Runnable flush;
     private final Executor executor;
     private List<Member> durable;
@@ -31,13 +31,13 @@ public final class MemberListFlusher {
     /**
      * Assumes that the current member list is durable.
      *
-     * @param hasRoom whether the disk currently has enough free space for a flush
+     * @param hasFreeSpace whether the disk currently has enough free space for a flush
      * @param flush persists the applied state
      * @param executor may block on disk I/O
      */
-    public MemberListFlusher(MemberStore members, BooleanSupplier hasRoom, Runnable flush, Executor executor) {
+    public MemberListFlusher(MemberStore members, BooleanSupplier hasFreeSpace, Runnable flush, Executor executor) {
         this.members = members;
-        this.hasRoom = hasRoom;
+        this.hasFreeSpace = hasFreeSpace;
         this.flush = flush;
         this.executor = executor;
         this.durable = members.members();
@@ -49,7 +49,7 @@ public final class MemberListFlusher {
         if (now.size() < 2 || now.equals(durable)) {
             return; // a single member has no peer to check
         }
-        if (!hasRoom.getAsBoolean()) {
+        if (!hasFreeSpace.getAsBoolean()) {
             return;
         }
         try {

@@ -18,7 +18,7 @@ public final class MembershipKeeper {
     private final RaftNode raft;
     private final MemberStore members;
 
-    private CompletableFuture<Void> underWay = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> inFlight = CompletableFuture.completedFuture(null);
 
     public MembershipKeeper(RaftNode raft, MemberStore members) {
         this.raft = raft;
@@ -28,7 +28,7 @@ public final class MembershipKeeper {
     /** Takes the next step, if one is due and none is in flight. Called periodically. */
     public void tick() {
         Leadership leadership = raft.leadership();
-        if (!leadership.ready() || members.members().isEmpty() || !underWay.isDone()) {
+        if (!leadership.ready() || members.members().isEmpty() || !inFlight.isDone()) {
             return;
         }
 
@@ -39,7 +39,7 @@ public final class MembershipKeeper {
             return;
         }
         LOG.info("changing raft members from={} to={}", now, next);
-        underWay = raft.changeMembers(next).handle((changed, failure) -> {
+        inFlight = raft.changeMembers(next).handle((changed, failure) -> {
             if (failure != null) {
                 LOG.warn("raft members not changed to={} reason={}", next, String.valueOf(failure.getMessage()));
             }

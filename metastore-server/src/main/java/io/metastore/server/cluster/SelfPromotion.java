@@ -24,7 +24,7 @@ public final class SelfPromotion {
     private final long self;
     private final MemberStore members;
     private final LongFunction<CompletableFuture<Void>> promote;
-    private CompletableFuture<Void> asked = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> inFlight = CompletableFuture.completedFuture(null);
     private String lastRefusal = "";
 
     public SelfPromotion(long self, MemberStore members, LongFunction<CompletableFuture<Void>> promote) {
@@ -35,21 +35,21 @@ public final class SelfPromotion {
 
     /** Requests promotion unless it is unnecessary or in flight. Called periodically. */
     public void tick() {
-        if (!asked.isDone() || !members.find(self).map(Member::learner).orElse(false)) {
+        if (!inFlight.isDone() || !members.find(self).map(Member::learner).orElse(false)) {
             return;
         }
-        asked = promote.apply(self).handle((done, failure) -> {
+        inFlight = promote.apply(self).handle((done, failure) -> {
             if (failure == null) {
-                LOG.info("this learner was promoted as it asked");
+                LOG.info("this learner was promoted to a voter");
             } else {
-                tell(failure instanceof CompletionException wrapped ? wrapped.getCause() : failure);
+                logFailure(failure instanceof CompletionException wrapped ? wrapped.getCause() : failure);
             }
             return null;
         });
     }
 
     /** Logs why the promotion failed, once. That the learner is not ready yet is normal and not logged. */
-    private void tell(@Nullable Throwable failure) {
+    private void logFailure(@Nullable Throwable failure) {
         String refusal = String.valueOf(failure == null ? null : failure.getMessage());
         boolean notReady = failure instanceof EtcdException known && known.error() == EtcdError.LEARNER_NOT_READY;
         if (!notReady && !refusal.equals(lastRefusal)) {

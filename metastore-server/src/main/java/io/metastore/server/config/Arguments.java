@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public final class Arguments {
     private final Settings settings = new Settings();
-    private boolean helpAsked;
+    private boolean helpRequested;
 
     private Arguments() {}
 
@@ -34,7 +34,7 @@ public final class Arguments {
     public static Arguments parse(List<String> line) throws UsageException, ConfigException {
         Arguments arguments = new Arguments();
         int next = 0;
-        while (next < line.size() && !arguments.helpAsked) {
+        while (next < line.size() && !arguments.helpRequested) {
             String argument = line.get(next);
             if (argument.equals("--")) {
                 next++;
@@ -46,7 +46,7 @@ public final class Arguments {
             next++;
             next += arguments.take(argument, next < line.size() ? Optional.of(line.get(next)) : Optional.empty());
         }
-        if (next < line.size() && !arguments.helpAsked) {
+        if (next < line.size() && !arguments.helpRequested) {
             throw new ConfigException("\"%s\" is not a valid flag".formatted(line.get(next)));
         }
         return arguments;
@@ -62,8 +62,8 @@ public final class Arguments {
         String name = equals < 0 ? text : text.substring(0, equals);
         Optional<FlagKind> kind = Settings.kindOf(name);
         if (kind.isEmpty()) {
-            helpAsked = name.equals("help") || name.equals("h");
-            if (helpAsked) {
+            helpRequested = name.equals("help") || name.equals("h");
+            if (helpRequested) {
                 return 0;
             }
             throw new UsageException("flag provided but not defined: -" + name);
@@ -96,7 +96,7 @@ public final class Arguments {
     }
 
     public boolean isHelpAsked() {
-        return helpAsked;
+        return helpRequested;
     }
 
     public boolean isVersionAsked() {

@@ -26,7 +26,7 @@ public record ClientBounds(
     }
 
     private static int bound(TypedOptions typed, Flag flag) {
-        int most = (int) typed.between(flag, 0, Integer.MAX_VALUE);
-        return most == 0 ? Integer.MAX_VALUE : most;
+        int limit = (int) typed.between(flag, 0, Integer.MAX_VALUE);
+        return limit == 0 ? Integer.MAX_VALUE : limit;
     }
 }

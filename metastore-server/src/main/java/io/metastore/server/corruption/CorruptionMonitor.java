@@ -88,15 +88,16 @@ public final class CorruptionMonitor {
 
     private CompletableFuture<Void> states() {
         return hashes.here(0).thenCompose(before -> hashes.of(others(), before.hashRevision())
-                .thenCompose(
-                        told -> applied().thenCompose(all -> hashes.here(0)).thenAccept(after -> {
-                            Verdict verdict = Verdict.ofStates(self, before, after, told);
+                .thenCompose(peerHashes -> applied()
+                        .thenCompose(all -> hashes.here(0))
+                        .thenAccept(after -> {
+                            Verdict verdict = Verdict.ofStates(self, before, after, peerHashes);
                             LOG.info(
                                     "finished peer corruption check revision={} complete={} accused={}",
                                     before.hashRevision(),
                                     verdict.complete(),
                                     verdict.accused().size());
-                            accuse(verdict, before, told);
+                            accuse(verdict, before, peerHashes);
                         })));
     }
 
@@ -116,8 +117,8 @@ public final class CorruptionMonitor {
         if (mine.hashRevision() <= lastChecked.get()) {
             return CompletableFuture.completedFuture(null);
         }
-        return hashes.of(others(), mine.hashRevision()).thenCompose(told -> {
-            Verdict verdict = Verdict.ofCompaction(self, mine, told);
+        return hashes.of(others(), mine.hashRevision()).thenCompose(peerHashes -> {
+            Verdict verdict = Verdict.ofCompaction(self, mine, peerHashes);
             LOG.info(
                     "finished compaction hash check revision={} complete={} accused={}",
                     mine.hashRevision(),
@@ -129,20 +130,20 @@ public final class CorruptionMonitor {
             if (verdict.accused().isEmpty()) {
                 lastChecked.accumulateAndGet(mine.hashRevision(), Math::max);
             } else {
-                accuse(verdict, mine, told);
+                accuse(verdict, mine, peerHashes);
             }
             return CompletableFuture.completedFuture(null);
         });
     }
 
-    private void accuse(Verdict verdict, KvHash mine, List<PeerHash> told) {
+    private void accuse(Verdict verdict, KvHash mine, List<PeerHash> peerHashes) {
         for (long member : verdict.accused()) {
             LOG.error(
                     "data of members differ accused={} reason=\"{}\" mine={} others={}",
                     Long.toHexString(member),
                     verdict.why(),
                     mine,
-                    told);
+                    peerHashes);
             if (!isActive(member)) {
                 var unused = submit.apply(new Command.Alarm(AlarmRequest.newBuilder()
                                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)

@@ -50,18 +50,18 @@ public final class InitialCheck {
     }
 
     private static boolean agrees(KvHash mine, PeerHash other) {
-        if (!(other instanceof PeerHash.Told told)) {
+        if (!(other instanceof PeerHash.Told reported)) {
             LOG.warn("cannot fetch hash from remote peer mine={} peer={}", mine, other);
             return true;
         }
-        if (told.hash() == mine.hash()) {
+        if (reported.hash() == mine.hash()) {
             return true;
         }
-        if (told.compactRevision() != mine.compactRevision()) {
-            LOG.warn("found different compact revision values from remote peer mine={} peer={}", mine, told);
+        if (reported.compactRevision() != mine.compactRevision()) {
+            LOG.warn("found different compact revision values from remote peer mine={} peer={}", mine, reported);
             return true;
         }
-        LOG.warn("found different hash values from remote peer mine={} peer={}", mine, told);
+        LOG.warn("found different hash values from remote peer mine={} peer={}", mine, reported);
         return false;
     }
 }

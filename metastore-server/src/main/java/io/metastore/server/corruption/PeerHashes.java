@@ -56,14 +56,15 @@ public final class PeerHashes {
     /** Requests the hashes of the peers concurrently. The future never fails. */
     CompletableFuture<List<PeerHash>> of(Collection<Long> members, long revision) {
         byte[] query = HashQuery.newBuilder().setRevision(revision).build().toByteArray();
-        List<CompletableFuture<PeerHash>> answers = new ArrayList<>();
+        List<CompletableFuture<PeerHash>> responses = new ArrayList<>();
         for (long member : members) {
-            answers.add(peers.call(member, HASH_KV, query, timeout)
+            responses.add(peers.call(member, HASH_KV, query, timeout)
                     .thenApply(body -> read(member, body))
                     .exceptionally(failure -> silent(member, failure)));
         }
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+                .thenApply(
+                        all -> responses.stream().map(CompletableFuture::join).toList());
     }
 
     /** Waits until the peer is connected or proves unreachable for now. */
@@ -75,9 +76,9 @@ public final class PeerHashes {
 
     private static PeerHash read(long member, byte[] body) {
         try {
-            HashAnswer answer = HashAnswer.parseFrom(body);
+            HashAnswer response = HashAnswer.parseFrom(body);
             return new PeerHash.Told(
-                    member, answer.getHash(), answer.getCompactRevision(), answer.getCurrentRevision());
+                    member, response.getHash(), response.getCompactRevision(), response.getCurrentRevision());
         } catch (InvalidProtocolBufferException malformed) {
             return new PeerHash.Silent(member, null, String.valueOf(malformed.getMessage()));
         }

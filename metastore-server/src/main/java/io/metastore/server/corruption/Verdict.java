@@ -34,27 +34,27 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
         }
         boolean all = true;
         for (PeerHash other : others) {
-            if (!(other instanceof PeerHash.Told told)) {
+            if (!(other instanceof PeerHash.Told reported)) {
                 all = false;
                 continue;
             }
-            Optional<String> wrong = wrongWith(told, before, after);
+            Optional<String> wrong = wrongWith(reported, before, after);
             if (wrong.isPresent()) {
-                return against(told.member(), wrong.get());
+                return against(reported.member(), wrong.get());
             }
         }
         return new Verdict(new TreeSet<>(), all, "");
     }
 
-    private static Optional<String> wrongWith(PeerHash.Told told, KvHash before, KvHash after) {
-        if (told.currentRevision() > after.hashRevision()) {
+    private static Optional<String> wrongWith(PeerHash.Told reported, KvHash before, KvHash after) {
+        if (reported.currentRevision() > after.hashRevision()) {
             return Optional.of("a follower's revision is later than the leader's");
         }
-        if (told.compactRevision() > after.compactRevision()) {
+        if (reported.compactRevision() > after.compactRevision()) {
             return Optional.of("a follower's compact revision is later than the leader's");
         }
-        boolean comparable = told.compactRevision() == before.compactRevision();
-        return comparable && told.hash() != before.hash()
+        boolean comparable = reported.compactRevision() == before.compactRevision();
+        return comparable && reported.hash() != before.hash()
                 ? Optional.of("hashes differ under the same compact revision")
                 : Optional.empty();
     }
@@ -72,8 +72,8 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
         byHash.computeIfAbsent(mine.hash(), hash -> new TreeSet<>()).add(self);
         boolean all = true;
         for (PeerHash other : others) {
-            if (other instanceof PeerHash.Told told && told.compactRevision() == mine.compactRevision()) {
-                byHash.computeIfAbsent(told.hash(), hash -> new TreeSet<>()).add(told.member());
+            if (other instanceof PeerHash.Told reported && reported.compactRevision() == mine.compactRevision()) {
+                byHash.computeIfAbsent(reported.hash(), hash -> new TreeSet<>()).add(reported.member());
             } else {
                 all = false;
             }

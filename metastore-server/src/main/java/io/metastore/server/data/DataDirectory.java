@@ -358,8 +358,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Durably records that the member's earlier data is lost. The current contents do not replace
-     * it.
+     * Durably records that the member's earlier data is lost. Data written since then does not make up for it.
      */
     public void noteLost() throws IOException {
         if (!isLost()) {

@@ -37,7 +37,7 @@ final class EtcdGuard {
             Files.createFile(member.resolve(SNAP));
             DataDirectory.force(member);
         }
-        // After the guard, without which this directory would look like etcd's.
+        // Create it after the guard file, without which this directory would look like etcd's.
         if (!Files.exists(member.resolve(WAL))) {
             try {
                 Files.createDirectory(member.resolve(WAL));

@@ -33,7 +33,7 @@ public final class SpaceAlarm {
      * Suppresses further warnings until the alarm is committed. Without a leader, every rejected request proposes the
      * alarm again.
      */
-    private final AtomicBoolean told = new AtomicBoolean();
+    private final AtomicBoolean logged = new AtomicBoolean();
 
     private volatile @Nullable Throttle throttle;
 
@@ -113,9 +113,9 @@ public final class SpaceAlarm {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> committed = new CompletableFuture<>();
-        CompletableFuture<?> underWay = raising.compareAndExchange(null, committed);
-        if (underWay != null) {
-            return underWay;
+        CompletableFuture<?> inFlight = raising.compareAndExchange(null, committed);
+        if (inFlight != null) {
+            return inFlight;
         }
         if (isRaised()) {
             // An in-flight alarm was applied after the first check.
@@ -123,7 +123,7 @@ public final class SpaceAlarm {
             committed.complete(null);
             return committed;
         }
-        if (!told.getAndSet(true)) {
+        if (!logged.getAndSet(true)) {
             LOG.warn(
                     "raising alarm NOSPACE dbSize={} quota={} storageFull={}",
                     state.dbSize(),
@@ -138,7 +138,7 @@ public final class SpaceAlarm {
         var unused = submit.apply(new Command.Alarm(alarm)).whenComplete((outcome, failure) -> {
             raising.set(null);
             if (failure == null) {
-                told.set(false); // log the next alarm again
+                logged.set(false); // log the next alarm again
                 committed.complete(null);
             } else {
                 committed.completeExceptionally(failure);

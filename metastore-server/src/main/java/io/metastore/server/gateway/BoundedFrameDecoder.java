@@ -9,15 +9,15 @@ import io.netty.util.ReferenceCountUtil;
  */
 final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
     private final BodyMemory memory;
-    private final Runnable noRoom;
+    private final Runnable onMemoryExhausted;
     private int noted;
     private boolean ended;
 
-    /** @param noRoom runs once if memory is exhausted, and must close the connection; decoding stops */
-    BoundedFrameDecoder(int maxFrameBytes, BodyMemory memory, Runnable noRoom) {
+    /** @param onMemoryExhausted runs once if memory is exhausted, and must close the connection; decoding stops */
+    BoundedFrameDecoder(int maxFrameBytes, BodyMemory memory, Runnable onMemoryExhausted) {
         super(/* expectMaskedFrames= */ true, /* allowExtensions= */ false, maxFrameBytes);
         this.memory = memory;
-        this.noRoom = noRoom;
+        this.onMemoryExhausted = onMemoryExhausted;
     }
 
     @Override
@@ -34,7 +34,7 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
             noted = held;
         } else {
             ended = true;
-            noRoom.run();
+            onMemoryExhausted.run();
         }
     }
 

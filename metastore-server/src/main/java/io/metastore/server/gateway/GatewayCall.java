@@ -53,10 +53,10 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     private boolean requestsEnded;
     private boolean halfClosed;
     private boolean readingStopped;
-    private boolean answerWanted;
+    private boolean responseRequested;
     // The response of a unary method. It is set before the event loop learns that the call has closed.
-    private volatile ResponseMemory.@Nullable Held answer;
-    private volatile Status noAnswer = Status.INTERNAL.withDescription("no answer");
+    private volatile ResponseMemory.@Nullable Held heldResponse;
+    private volatile Status missingResponse = Status.INTERNAL.withDescription("no answer");
 
     GatewayCall(Gateway.Parts parts, Route route, CallHeaders headers, ResponseSink sink, Executor loop) {
         this.parts = parts;
@@ -155,8 +155,8 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
 
     /** Resumes sending responses when the connection becomes writable. */
     void writable() {
-        if (state == State.CALLING && answerWanted && sink.isWritable()) {
-            answerWanted = false;
+        if (state == State.CALLING && responseRequested && sink.isWritable()) {
+            responseRequested = false;
             call.request(1);
         }
     }
@@ -256,9 +256,9 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
             return;
         }
         try {
-            answer = parts.memory().read(bytes, route.answers());
+            heldResponse = parts.memory().read(bytes, route.answers());
         } catch (IOException | RuntimeException refused) {
-            noAnswer = GrpcErrors.statusOf(refused);
+            missingResponse = GrpcErrors.statusOf(refused);
         }
     }
 
@@ -292,15 +292,15 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         new MessageWriter(line, true).write(message, route.response());
         ByteBufUtil.writeAscii(line, "}\n");
         sink.line(HttpStatus.OK, line, true);
-        answerWanted = true;
+        responseRequested = true;
         writable();
     }
 
     private void ended(Status status) {
-        ResponseMemory.Held whole = answer;
-        answer = null; // the connection may stay open for long
-        if (whole != null && (state != State.CALLING || !status.isOk())) {
-            parts.memory().give(whole.bytes());
+        ResponseMemory.Held unary = heldResponse;
+        heldResponse = null; // the connection may stay open for long
+        if (unary != null && (state != State.CALLING || !status.isOk())) {
+            parts.memory().give(unary.bytes());
         }
         if (state != State.CALLING) {
             return;
@@ -312,19 +312,19 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         if (route.serverStreams()) {
             finish();
             sink.end();
-        } else if (whole == null) {
-            fail(noAnswer);
+        } else if (unary == null) {
+            fail(missingResponse);
         } else {
-            sendWhole(whole);
+            sendUnary(unary);
         }
     }
 
-    private void sendWhole(ResponseMemory.Held whole) {
-        long bytes = whole.bytes();
+    private void sendUnary(ResponseMemory.Held unary) {
+        long bytes = unary.bytes();
         ByteBuf json = Unpooled.EMPTY_BUFFER;
         try {
-            json = sink.buffer(Math.max(sizeHint(whole.message()), (int) bytes));
-            new MessageWriter(json, false).write(whole.message(), route.response());
+            json = sink.buffer(Math.max(sizeHint(unary.message()), (int) bytes));
+            new MessageWriter(json, false).write(unary.message(), route.response());
         } catch (OutOfMemoryError outsideOfTheHeap) {
             json.release();
             parts.memory().give(bytes);

@@ -30,7 +30,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private final String via;
     private boolean passing;
     private @Nullable GatewayCall call;
-    private @Nullable HttpResponseWriter answer;
+    private @Nullable HttpResponseWriter writer;
     private @Nullable Status refusal;
     /** Whether to ignore the body, as Go consumes a form's body when it parses the parameters. */
     private boolean bodyless;
@@ -86,8 +86,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         if (HttpUtil.is100ContinueExpected(request)) {
             context.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
         }
-        HttpResponseWriter newAnswer = new HttpResponseWriter(context, request);
-        answer = newAnswer;
+        HttpResponseWriter newWriter = new HttpResponseWriter(context, request);
+        writer = newWriter;
         Route route = Routes.ofEtcd().at(pathOf(request).substring(root.length()));
         String override = CallHeaders.methodOverride(request.headers());
         boolean post = request.method().name().equals("POST");
@@ -100,7 +100,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
             try {
                 CallHeaders headers =
                         CallHeaders.of(request.headers()).from(context.channel().remoteAddress(), via);
-                call = new GatewayCall(parts, route, headers, newAnswer, context.executor());
+                call = new GatewayCall(parts, route, headers, newWriter, context.executor());
                 call.start();
             } catch (JsonException malformed) {
                 refusal = Status.INVALID_ARGUMENT.withDescription(malformed.getMessage());
@@ -119,8 +119,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
             if (last) {
                 call.bodyEnd();
             }
-        } else if (last && refusal != null && answer != null) {
-            GatewayCall.refuse(refusal, answer, answer.buffer(128));
+        } else if (last && refusal != null && writer != null) {
+            GatewayCall.refuse(refusal, writer, writer.buffer(128));
         }
     }
 

@@ -27,9 +27,9 @@ final class JsonNumbers {
         if (!parts.matches()) {
             return null;
         }
-        String whole = parts.group(2).equals("0") ? "" : parts.group(2);
+        String integerPart = parts.group(2).equals("0") ? "" : parts.group(2);
         String fraction = parts.group(3) == null ? "" : withoutTrailingZeros(parts.group(3));
-        if (whole.isEmpty() && fraction.isEmpty()) {
+        if (integerPart.isEmpty() && fraction.isEmpty()) {
             return BigInteger.ZERO;
         }
         int exponent;
@@ -39,8 +39,8 @@ final class JsonNumbers {
             return null;
         }
         String digits = exponent >= 0
-                ? shiftedLeft(whole, fraction, exponent)
-                : shiftedRight(whole, fraction, -(long) exponent);
+                ? shiftedLeft(integerPart, fraction, exponent)
+                : shiftedRight(integerPart, fraction, -(long) exponent);
         if (digits == null || digits.length() > MAX_DIGITS) {
             return null;
         }
@@ -68,20 +68,20 @@ final class JsonNumbers {
         return true;
     }
 
-    private static @Nullable String shiftedLeft(String whole, String fraction, int exponent) {
-        if (fraction.length() > exponent || whole.length() + (long) exponent > MAX_DIGITS) {
+    private static @Nullable String shiftedLeft(String integerPart, String fraction, int exponent) {
+        if (fraction.length() > exponent || integerPart.length() + (long) exponent > MAX_DIGITS) {
             return null;
         }
-        return whole + fraction + "0".repeat(exponent - fraction.length());
+        return integerPart + fraction + "0".repeat(exponent - fraction.length());
     }
 
-    private static @Nullable String shiftedRight(String whole, String fraction, long exponent) {
-        long left = whole.length() - exponent;
+    private static @Nullable String shiftedRight(String integerPart, String fraction, long exponent) {
+        long left = integerPart.length() - exponent;
         if (!fraction.isEmpty() || left < 0) {
             return null;
         }
-        String lost = whole.substring((int) left);
-        return withoutTrailingZeros(lost).isEmpty() ? whole.substring(0, (int) left) : null;
+        String lost = integerPart.substring((int) left);
+        return withoutTrailingZeros(lost).isEmpty() ? integerPart.substring(0, (int) left) : null;
     }
 
     private static String withoutTrailingZeros(String digits) {

@@ -63,13 +63,13 @@ final class JsonValues {
     void add(ByteBuf more) {
         int length = more.readableBytes();
         if (bytes.length - end < length) {
-            makeRoom(length);
+            ensureCapacity(length);
         }
         more.readBytes(bytes, end, length);
         end += length;
     }
 
-    private void makeRoom(int length) {
+    private void ensureCapacity(int length) {
         int held = end - start;
         byte[] target = bytes;
         if (bytes.length - held < length) {

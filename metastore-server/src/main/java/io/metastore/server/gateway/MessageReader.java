@@ -167,12 +167,12 @@ final class MessageReader {
         };
     }
 
-    private static @Nullable Object narrow(@Nullable BigInteger number, long least, long most) {
+    private static @Nullable Object narrow(@Nullable BigInteger number, long min, long max) {
         if (number == null || number.bitLength() >= Long.SIZE) {
             return null;
         }
         long value = number.longValue();
-        return value < least || value > most ? null : (Object) (int) value;
+        return value < min || value > max ? null : (Object) (int) value;
     }
 
     private static @Nullable Object signed(@Nullable BigInteger number) {

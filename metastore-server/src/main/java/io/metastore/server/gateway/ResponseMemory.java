@@ -53,19 +53,19 @@ final class ResponseMemory {
      * @throws ResponseTooLargeException if the response alone exceeds the memory limit
      * @throws io.metastore.api.EtcdException TOO_MANY_REQUESTS, if other responses hold too much memory
      */
-    Held read(InputStream answer, PrototypeMarshaller<Message> type) throws IOException {
-        int size = answer.available();
+    Held read(InputStream response, PrototypeMarshaller<Message> type) throws IOException {
+        int size = response.available();
         if (size < LARGE_BYTES) {
-            return new Held(type.parse(answer), 0);
+            return new Held(type.parse(response), 0);
         }
         long bytes = take(0, 2L * size);
         try {
             ByteString.Output copy = ByteString.newOutput(size);
-            ((Drainable) answer).drainTo(copy);
-            ByteString whole = copy.toByteString();
+            ((Drainable) response).drainTo(copy);
+            ByteString encoded = copy.toByteString();
             Message prototype = Objects.requireNonNull(type.getMessagePrototype());
-            bytes = take(bytes, (long) VALUE_BYTES * values(whole.newCodedInput(), prototype.getDescriptorForType()));
-            CodedInputStream input = whole.newCodedInput();
+            bytes = take(bytes, (long) VALUE_BYTES * values(encoded.newCodedInput(), prototype.getDescriptorForType()));
+            CodedInputStream input = encoded.newCodedInput();
             input.enableAliasing(true); // no second copy of keys and values
             return new Held(prototype.getParserForType().parseFrom(input), bytes);
         } catch (IOException | RuntimeException | OutOfMemoryError failure) {
@@ -77,9 +77,9 @@ final class ResponseMemory {
     /** Adds to a response's charge and returns the sum. */
     private long take(long before, long more) {
         long bytes = before + more;
-        long most = Math.min(maxBytes, Integer.MAX_VALUE); // JSON is one buffer
-        if (bytes > most) {
-            throw new ResponseTooLargeException(bytes, most);
+        long limit = Math.min(maxBytes, Integer.MAX_VALUE); // JSON is one buffer
+        if (bytes > limit) {
+            throw new ResponseTooLargeException(bytes, limit);
         }
         // The call has already waited for its turn, and releases that reservation when it closes.
         share.charge(more);

@@ -40,13 +40,13 @@ final class Routes {
     /** Passes a response on unparsed, so that its size is known before parsing. */
     private static final MethodDescriptor.Marshaller<InputStream> UNREAD = new MethodDescriptor.Marshaller<>() {
         @Override
-        public InputStream stream(InputStream answer) {
-            return answer;
+        public InputStream stream(InputStream encoded) {
+            return encoded;
         }
 
         @Override
-        public InputStream parse(InputStream answer) {
-            return answer;
+        public InputStream parse(InputStream encoded) {
+            return encoded;
         }
     };
 

@@ -64,10 +64,10 @@ final class AccessController extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest request) {
-            FullHttpResponse answer = answerTo(context, request);
-            swallowing = answer != null;
-            if (answer != null) {
-                send(context, request, answer);
+            FullHttpResponse reply = responseTo(context, request);
+            swallowing = reply != null;
+            if (reply != null) {
+                send(context, request, reply);
             }
         }
         if (swallowing && (message instanceof HttpRequest || message instanceof HttpContent)) {
@@ -78,7 +78,7 @@ final class AccessController extends ChannelDuplexHandler {
     }
 
     /** Returns an immediate response, or null if the request may proceed. */
-    private @Nullable FullHttpResponse answerTo(ChannelHandlerContext context, HttpRequest request) {
+    private @Nullable FullHttpResponse responseTo(ChannelHandlerContext context, HttpRequest request) {
         origin = null;
         if (request.decoderResult().isFailure()) {
             return null;

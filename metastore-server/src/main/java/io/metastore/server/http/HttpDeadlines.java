@@ -29,9 +29,9 @@ final class HttpDeadlines extends ChannelDuplexHandler {
 
     private @Nullable Future<?> deadline;
     private boolean inRequest;
-    private boolean answered;
+    private boolean responded;
     /** The number of responses that the client has not consumed yet. */
-    private int onTheirWay;
+    private int writesInFlight;
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
@@ -54,7 +54,7 @@ final class HttpDeadlines extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof HttpRequest && !inRequest) {
             inRequest = true;
-            answered = false;
+            responded = false;
             start(context, REQUEST_SECONDS);
         }
         boolean malformed = false;
@@ -84,16 +84,16 @@ final class HttpDeadlines extends ChannelDuplexHandler {
             context.write(message, promise);
             return;
         }
-        answered = true;
-        onTheirWay++;
+        responded = true;
+        writesInFlight++;
         context.write(message, promise.unvoid()).addListener(taken -> {
-            onTheirWay--;
+            writesInFlight--;
             awaitNext(context);
         });
     }
 
     private void awaitNext(ChannelHandlerContext context) {
-        if (answered && onTheirWay == 0 && context.channel().isActive()) {
+        if (responded && writesInFlight == 0 && context.channel().isActive()) {
             start(context, inRequest ? REQUEST_SECONDS : IDLE_SECONDS);
         }
     }

@@ -49,16 +49,16 @@ record Probe(String type, List<Check> checks, boolean whole) {
         List<Check> wanted = checks.stream()
                 .filter(check -> !whole || !excluded.contains(check.checkName()))
                 .toList();
-        List<CompletableFuture<String>> answers = new ArrayList<>();
+        List<CompletableFuture<String>> results = new ArrayList<>();
         for (Check check : wanted) {
-            answers.add(health.check(check));
+            results.add(health.check(check));
         }
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .thenApply(all -> {
                     StringBuilder lines = new StringBuilder();
                     boolean passed = true;
                     for (int i = 0; i < wanted.size(); i++) {
-                        String failure = answers.get(i).join();
+                        String failure = results.get(i).join();
                         String name = wanted.get(i).checkName();
                         passed &= failure.isEmpty();
                         health.checks().add(type, name, failure.isEmpty());

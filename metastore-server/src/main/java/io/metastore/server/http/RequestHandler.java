@@ -129,8 +129,9 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
         });
     }
 
-    private void report(ChannelHandlerContext context, boolean keepAlive, CompletableFuture<Reports.Answer> answer) {
-        answer.thenAccept(made -> {
+    private void report(
+            ChannelHandlerContext context, boolean keepAlive, CompletableFuture<Reports.Answer> pendingReport) {
+        pendingReport.thenAccept(made -> {
             FullHttpResponse response =
                     text(HttpResponseStatus.valueOf(made.status()), made.contentType(), made.body());
             context.executor().execute(() -> send(context, keepAlive, response));

@@ -43,19 +43,19 @@ abstract sealed class LineEncoder extends EncoderBase<ILoggingEvent> permits Jso
 
     /** Appends each field as {@code ,"name":value}, with the exception's fields last. */
     static void appendFields(StringBuilder line, ILoggingEvent event, LogLine parts) {
-        boolean errorTold = false;
+        boolean errorWritten = false;
         for (LogLine.Field field : parts.fields()) {
             Json.field(
                     line.append(','),
                     RESERVED.contains(field.name()) ? "field-" + field.name() : field.name(),
                     field.value());
-            errorTold |= field.name().equals("error");
+            errorWritten |= field.name().equals("error");
         }
         IThrowableProxy thrown = event.getThrowableProxy();
         if (thrown != null) {
             Json.field(
                     line.append(','),
-                    errorTold ? "cause" : "error",
+                    errorWritten ? "cause" : "error",
                     thrown.getClassName() + (thrown.getMessage() == null ? "" : ": " + thrown.getMessage()));
             Json.field(line.append(','), "stacktrace", ThrowableProxyUtil.asString(thrown));
         }

@@ -13,7 +13,7 @@ public final class HeapSizer {
 
     /** A small heap may be collected this often per tick indefinitely. */
     private static final int TOLERATED_COLLECTIONS = 2;
-    /** So many further collections have cost several times as much as the full GC that grows the heap. */
+    /** This many extra collections cost several times as much as the full GC that grows the heap. */
     private static final int EXCESS_COLLECTIONS = 100;
     /** A window of this many ticks is quiet if it has at most one collection. */
     private static final int QUIET_TICKS = 15;

@@ -31,7 +31,7 @@ public enum MemoryUse {
 
     final Kind kind;
 
-    /** The ceiling, as a part of the account. It keeps one use from starving the others. */
+    /** The limit, in sixteenths of the account. It keeps one use from starving the others. */
     final int sixteenths;
 
     MemoryUse(Kind kind, int sixteenths) {

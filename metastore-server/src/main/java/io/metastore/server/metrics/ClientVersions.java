@@ -30,11 +30,11 @@ public final class ClientVersions {
     }
 
     /** A header value and its counters. */
-    private static final class Said {
+    private static final class VersionCounters {
         private final byte[] bytes;
         private final Calls calls;
 
-        Said(byte[] bytes, Calls calls) {
+        VersionCounters(byte[] bytes, Calls calls) {
             this.bytes = bytes;
             this.calls = calls;
         }
@@ -42,7 +42,7 @@ public final class ClientVersions {
 
     private final Calls unknown = new Calls();
     private final Map<String, Calls> versions = new ConcurrentHashMap<>(Map.of(UNKNOWN, unknown));
-    private volatile Said last = new Said(new byte[0], unknown);
+    private volatile VersionCounters last = new VersionCounters(new byte[0], unknown);
 
     ClientVersions(Metrics metrics) {
         metrics.counters(
@@ -58,7 +58,7 @@ public final class ClientVersions {
 
     /** Returns the counters for a header value. Does not retain the array. */
     public Calls of(byte[] version) {
-        Said before = last;
+        VersionCounters before = last;
         if (Arrays.equals(before.bytes, version)) {
             return before.calls;
         }
@@ -67,7 +67,7 @@ public final class ClientVersions {
         if (calls == null) {
             calls = versions.size() < MAX_VERSIONS ? versions.computeIfAbsent(text, name -> new Calls()) : unknown;
         }
-        last = new Said(version.clone(), calls);
+        last = new VersionCounters(version.clone(), calls);
         return calls;
     }
 

@@ -11,7 +11,7 @@ public final class Scrapes {
     private final Metrics metrics;
     private final Executor executor;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private final LongAdder answered = new LongAdder();
+    private final LongAdder served = new LongAdder();
     private final LongAdder failed = new LongAdder();
     private final LongAdder refused = new LongAdder();
 
@@ -23,7 +23,7 @@ public final class Scrapes {
         this.executor = executor;
         metrics.gauge(
                 "promhttp_metric_handler_requests_in_flight", "Current number of scrapes being served.", inFlight::get);
-        count("200", answered);
+        count("200", served);
         count("500", failed);
         count("503", refused);
     }
@@ -47,7 +47,7 @@ public final class Scrapes {
         try {
             return CompletableFuture.supplyAsync(metrics::text, executor).whenComplete((text, failure) -> {
                 inFlight.decrementAndGet();
-                (failure == null ? answered : failed).increment();
+                (failure == null ? served : failed).increment();
             });
         } catch (RejectedExecutionException busy) {
             inFlight.decrementAndGet();

@@ -82,12 +82,12 @@ final class GrpcStream extends ClientCall.Listener<PeerAnswer> implements PeerSt
     }
 
     @Override
-    public void onMessage(PeerAnswer answer) {
+    public void onMessage(PeerAnswer response) {
         loop.execute(() -> {
-            if (answer.hasFailure()) {
-                events.failed(answer.getId(), PeerException.of(answer.getFailure()));
+            if (response.hasFailure()) {
+                events.failed(response.getId(), PeerException.of(response.getFailure()));
             } else {
-                events.answered(answer.getId(), answer.getBody().toByteArray());
+                events.answered(response.getId(), response.getBody().toByteArray());
             }
         });
     }

@@ -57,7 +57,7 @@ public final class PeerException extends Exception {
     }
 
     PeerFailure toProto() {
-        PeerFailure.Kind told =
+        PeerFailure.Kind wireKind =
                 switch (kind) {
                     case NOT_LEADER -> PeerFailure.Kind.NOT_LEADER;
                     case BUSY -> PeerFailure.Kind.BUSY;
@@ -65,7 +65,7 @@ public final class PeerException extends Exception {
                     case NOT_SENT, UNKNOWN -> PeerFailure.Kind.UNKNOWN;
                 };
         return PeerFailure.newBuilder()
-                .setKind(told)
+                .setKind(wireKind)
                 .setMessage(String.valueOf(getMessage()))
                 .build();
     }

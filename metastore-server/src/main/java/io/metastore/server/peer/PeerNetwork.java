@@ -250,22 +250,22 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
 
     private CompletableFuture<byte[]> call(
             long member, String method, byte[] body, boolean withEntries, Duration timeout) {
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
         call(member, method, body, withEntries, timeout.toMillis(), new Reply() {
             @Override
             public void answered(byte[] bytes) {
-                answer.complete(bytes);
+                response.complete(bytes);
             }
 
             @Override
             public void failed(Exception why) {
-                answer.completeExceptionally(
+                response.completeExceptionally(
                         why instanceof PeerException known
                                 ? known
                                 : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(why.getMessage())));
             }
         });
-        return answer;
+        return response;
     }
 
     private void call(long member, String method, byte[] body, boolean withEntries, long timeoutMillis, Reply reply) {

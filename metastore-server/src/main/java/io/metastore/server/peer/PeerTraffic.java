@@ -52,7 +52,7 @@ public final class PeerTraffic {
         return sendFailures.sum();
     }
 
-    /** Inbound streams closed because of what the peer sent. */
+    /** Inbound streams closed because the peer sent invalid data. */
     public long receiveFailures() {
         return receiveFailures.sum();
     }

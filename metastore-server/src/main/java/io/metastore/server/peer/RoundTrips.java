@@ -11,7 +11,7 @@ public final class RoundTrips {
     public static final Duration EVERY = Duration.ofSeconds(5);
 
     static final String METHOD = "RoundTrip";
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     /** Receives each measurement on the connection's event loop. */
     public interface Observer {
@@ -24,7 +24,7 @@ public final class RoundTrips {
     public RoundTrips(PeerNetwork peers, Observer observer) {
         this.peers = peers;
         this.observer = observer;
-        peers.handle(METHOD, (from, body, reply) -> reply.answered(NOTHING));
+        peers.handle(METHOD, (from, body, reply) -> reply.answered(EMPTY));
     }
 
     /** Probes all connected peers without waiting. */
@@ -32,7 +32,7 @@ public final class RoundTrips {
         peers.traffic().forEach((member, traffic) -> {
             if (traffic.isActive()) {
                 long start = System.nanoTime();
-                var unused = peers.call(member, METHOD, NOTHING, EVERY).whenComplete((answer, failure) -> {
+                var unused = peers.call(member, METHOD, EMPTY, EVERY).whenComplete((response, failure) -> {
                     if (failure == null) {
                         observer.took(member, System.nanoTime() - start);
                     }

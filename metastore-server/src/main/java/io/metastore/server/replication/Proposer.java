@@ -164,7 +164,7 @@ public final class Proposer implements AutoCloseable {
         CompletableFuture<Void> applied = new CompletableFuture<>();
         raft.propose(new ForwardedProposal(ByteBuffer.wrap(entry), commands, term, new PeerTransport.Reply() {
             @Override
-            public void answered(byte[] nothing) {
+            public void answered(byte[] emptyBody) {
                 applied.complete(null);
             }
 

@@ -56,7 +56,7 @@ public final class ServiceManager {
             return;
         }
         if (!Epoll.isAvailable()) {
-            LOG.warn("failed to notify systemd: no Unix datagrams here state={}", state);
+            LOG.warn("failed to notify systemd: Unix datagram sockets are unavailable state={}", state);
             return;
         }
         // A leading @ stands for the zero byte that starts a socket name in the abstract namespace.

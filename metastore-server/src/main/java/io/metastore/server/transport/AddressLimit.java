@@ -19,12 +19,12 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 @Sharable
 public final class AddressLimit extends ChannelInboundHandlerAdapter {
-    private final int most;
+    private final int limit;
     private final RejectedConnections rejected;
     private final Map<InetAddress, Integer> open = new ConcurrentHashMap<>();
 
-    public AddressLimit(int most, RejectedConnections rejected) {
-        this.most = most;
+    public AddressLimit(int limit, RejectedConnections rejected) {
+        this.limit = limit;
         this.rejected = rejected;
     }
 
@@ -41,9 +41,9 @@ public final class AddressLimit extends ChannelInboundHandlerAdapter {
         Channel connection = (Channel) accepted;
         if (connection.remoteAddress() instanceof InetSocketAddress remote && isAccountable(remote.getAddress())) {
             InetAddress address = remote.getAddress();
-            if (open.getOrDefault(address, 0) >= most) {
+            if (open.getOrDefault(address, 0) >= limit) {
                 rejected.rejected(
-                        connection, null, "its address has " + most + " connections (--max-connections-per-address)");
+                        connection, null, "its address has " + limit + " connections (--max-connections-per-address)");
                 connection.unsafe().closeForcibly(); // it is not registered with an event loop yet
                 return;
             }

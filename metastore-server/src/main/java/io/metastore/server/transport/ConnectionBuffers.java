@@ -46,12 +46,12 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
      */
     public static final class Room {
         private final Thread owner = Thread.currentThread();
-        private final int askedBytes;
+        private final int requestedBytes;
         private final int bytes;
         private @Nullable ByteBuf buffer;
 
-        private Room(int askedBytes, int bytes) {
-            this.askedBytes = askedBytes;
+        private Room(int requestedBytes, int bytes) {
+            this.requestedBytes = requestedBytes;
             this.bytes = bytes;
         }
 
@@ -63,7 +63,9 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
         }
 
         private boolean isFor(int initialCapacity, int maxCapacity) {
-            return initialCapacity == askedBytes && maxCapacity == askedBytes && owner == Thread.currentThread();
+            return initialCapacity == requestedBytes
+                    && maxCapacity == requestedBytes
+                    && owner == Thread.currentThread();
         }
     }
 
@@ -95,9 +97,9 @@ public final class ConnectionBuffers extends AbstractByteBufAllocator {
         return installed;
     }
 
-    /** Makes this thread's next allocation of exactly {@code askedBytes} return a buffer of {@code bytes}. */
-    public Room widenNext(int askedBytes, int bytes) {
-        Room room = new Room(askedBytes, bytes);
+    /** Makes this thread's next allocation of exactly {@code requestedBytes} return a buffer of {@code bytes}. */
+    public Room widenNext(int requestedBytes, int bytes) {
+        Room room = new Room(requestedBytes, bytes);
         next = room;
         return room;
     }

@@ -25,7 +25,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
     private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final int most;
+    private final int limit;
     private final ChannelGroup sockets = new DefaultChannelGroup("listening", ImmediateEventExecutor.INSTANCE);
     private final ChannelFutureListener onEnd = closed -> ended();
 
@@ -39,8 +39,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     @GuardedBy("lock")
     private int open;
 
-    public ConnectionLimit(int most) {
-        this.most = most;
+    public ConnectionLimit(int limit) {
+        this.limit = limit;
     }
 
     @Override
@@ -51,7 +51,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext socket, Object accepted) {
         if (fillsUp()) {
-            tell(socket.channel());
+            logLimitReached(socket.channel());
         }
         ((Channel) accepted).closeFuture().addListener(onEnd);
         socket.fireChannelRead(accepted);
@@ -63,7 +63,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private boolean fillsUp() {
         synchronized (lock) {
             open++;
-            if (open < most) {
+            if (open < limit) {
                 return false;
             }
             accept(false);
@@ -74,7 +74,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private void ended() {
         synchronized (lock) {
             open--;
-            if (open == most - 1) {
+            if (open == limit - 1) {
                 accept(true);
             }
         }
@@ -89,14 +89,14 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void tell(Channel socket) {
+    private void logLimitReached(Channel socket) {
         long now = System.nanoTime();
         if (now - nextLineNanos >= 0) {
             nextLineNanos = now + PAUSE_NANOS;
             LOG.warn(
                     "too many connections, new ones wait until others close address={} open={}",
                     socket.localAddress(),
-                    most);
+                    limit);
         }
     }
 }

@@ -28,7 +28,7 @@ public enum FileDescriptorQuota {
 
     private static final Path OPEN = Path.of("/proc/self/fd");
     private static final Path LIMITS = Path.of("/proc/self/limits");
-    private static final Pattern MOST = Pattern.compile("Max open files +([0-9]+)");
+    private static final Pattern LIMIT_PATTERN = Pattern.compile("Max open files +([0-9]+)");
 
     private final int parts;
 
@@ -57,9 +57,9 @@ public enum FileDescriptorQuota {
             return Long.MAX_VALUE;
         }
         try {
-            Matcher most = MOST.matcher(Files.readString(LIMITS));
-            return most.find() ? Long.parseLong(most.group(1)) - open.length : Long.MAX_VALUE;
-        } catch (IOException notTold) {
+            Matcher limitLine = LIMIT_PATTERN.matcher(Files.readString(LIMITS));
+            return limitLine.find() ? Long.parseLong(limitLine.group(1)) - open.length : Long.MAX_VALUE;
+        } catch (IOException unavailable) {
             return Long.MAX_VALUE;
         }
     }

@@ -69,10 +69,10 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     public interface Http {
         void http1(Channel channel);
 
-        /** A whole connection, on a port without gRPC. */
+        /** Serves an HTTP/2 connection on a port without gRPC. */
         void http2(Channel channel);
 
-        /** One request, as a channel of HTTP/2 stream frames whose parent is the connection. */
+        /** Serves one HTTP/2 request. The stream is a child channel of the connection. */
         void http2Stream(Channel stream);
 
         /** Whether a web page of this origin may make gRPC calls on the same port. */

@@ -51,7 +51,7 @@ public final class RejectedConnections {
         if (session instanceof ExtendedSSLSession extended) {
             try {
                 return extended.getRequestedServerNames().toString();
-            } catch (UnsupportedOperationException notTold) {
+            } catch (UnsupportedOperationException unavailable) {
                 return "";
             }
         }

@@ -130,7 +130,7 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         buffers.forEach(ByteBuf::release);
         ChannelPromise[] theirs = promises.toArray(new ChannelPromise[0]);
         clear();
-        context.write(joined, context.newPromise().addListener(written -> tell(theirs, written)));
+        context.write(joined, context.newPromise().addListener(written -> completeAll(theirs, written)));
     }
 
     /**
@@ -145,7 +145,7 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         for (ByteBuf buffer : lost) {
             ReferenceCountUtil.safeRelease(buffer);
         }
-        tell(theirs, context.newFailedFuture(why));
+        completeAll(theirs, context.newFailedFuture(why));
     }
 
     private void clear() {
@@ -154,7 +154,7 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         bytes = 0;
     }
 
-    private static void tell(ChannelPromise[] promises, Future<?> written) {
+    private static void completeAll(ChannelPromise[] promises, Future<?> written) {
         for (ChannelPromise promise : promises) {
             if (written.isSuccess()) {
                 promise.trySuccess();

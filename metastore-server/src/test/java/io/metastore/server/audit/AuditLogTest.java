@@ -52,7 +52,7 @@ class AuditLogTest {
     /** Makes a record as large as one with a client address and a typical key. */
     private static final String LONG_KEY = "k".repeat(30);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     Path directory;
@@ -130,7 +130,7 @@ class AuditLogTest {
 
             disk.free.countDown();
             Eventually.await(
-                    PATIENCE, () -> "the rest is written", () -> log.writtenLines() + lost == MORE_THAN_FIT + 1);
+                    TIMEOUT, () -> "the rest is written", () -> log.writtenLines() + lost == MORE_THAN_FIT + 1);
             assertThat(disk.taken()).contains("\"lost\":" + lost + "}");
             assertThat(log.lostLines()).isEqualTo(lost);
         }
@@ -143,12 +143,12 @@ class AuditLogTest {
             put(log, "first");
             disk.reached.await();
             WeakReference<PutRequest> large = putLarge(log);
-            Eventually.await(PATIENCE, () -> "the request is let go", () -> {
+            Eventually.await(TIMEOUT, () -> "the request is let go", () -> {
                 System.gc();
                 return large.get() == null;
             });
             disk.free.countDown();
-            Eventually.await(PATIENCE, () -> "its line is written", () -> log.writtenLines() == 2);
+            Eventually.await(TIMEOUT, () -> "its line is written", () -> log.writtenLines() == 2);
         }
     }
 
@@ -184,9 +184,9 @@ class AuditLogTest {
             assertThat(log.lostLines()).as("there is room for a short line").isEqualTo(lost);
 
             disk.free.countDown();
-            Eventually.await(PATIENCE, () -> "the rest is written", () -> log.writtenLines() == count + 2 - lost);
+            Eventually.await(TIMEOUT, () -> "the rest is written", () -> log.writtenLines() == count + 2 - lost);
             put(log, "last");
-            Eventually.await(PATIENCE, () -> "it goes on", () -> log.writtenLines() == count + 3 - lost);
+            Eventually.await(TIMEOUT, () -> "it goes on", () -> log.writtenLines() == count + 3 - lost);
         }
         assertThat(disk.taken().lines()).allMatch(line -> line.startsWith("{\"time\":\"") && line.endsWith("}"));
     }
@@ -298,7 +298,7 @@ class AuditLogTest {
                                 .build())
                         .end(Status.Code.OK);
             }
-            Eventually.await(PATIENCE, () -> "a long turn does meanwhile", () -> log.writtenLines() == made);
+            Eventually.await(TIMEOUT, () -> "a long turn does meanwhile", () -> log.writtenLines() == made);
             while (!tasks.isEmpty()) {
                 tasks.remove().run();
             }
@@ -318,7 +318,7 @@ class AuditLogTest {
                 for (int call = 0; call < 2; call++) {
                     put(log, "k" + call);
                     long now = System.nanoTime();
-                    Eventually.await(PATIENCE, () -> "time passes", () -> System.nanoTime() - now > 1_000_000);
+                    Eventually.await(TIMEOUT, () -> "time passes", () -> System.nanoTime() - now > 1_000_000);
                 }
                 while (!tasks.isEmpty()) {
                     tasks.remove().run();
@@ -400,9 +400,9 @@ class AuditLogTest {
         });
         try (log) {
             put(log, "gone");
-            Eventually.await(PATIENCE, () -> "the failure counts", () -> log.lostLines() == 1);
+            Eventually.await(TIMEOUT, () -> "the failure counts", () -> log.lostLines() == 1);
             put(log, "there");
-            Eventually.await(PATIENCE, () -> "the log goes on", () -> log.writtenLines() == 1);
+            Eventually.await(TIMEOUT, () -> "the log goes on", () -> log.writtenLines() == 1);
         }
         List<String> lines = taken.toString(StandardCharsets.UTF_8).lines().toList();
         assertThat(lines).hasSize(2);
@@ -429,9 +429,9 @@ class AuditLogTest {
         }
         try (log) {
             log.start();
-            Eventually.await(PATIENCE, () -> "the failure counts", () -> log.lostLines() == lines);
+            Eventually.await(TIMEOUT, () -> "the failure counts", () -> log.lostLines() == lines);
             put(log, "there");
-            Eventually.await(PATIENCE, () -> "the log goes on", () -> log.writtenLines() == 1);
+            Eventually.await(TIMEOUT, () -> "the log goes on", () -> log.writtenLines() == 1);
         }
         assertThat(failures).hasValue(1);
         assertThat(taken.toString(StandardCharsets.UTF_8).strip().lines())
@@ -491,7 +491,7 @@ class AuditLogTest {
                 put(log, "k" + i);
                 if (i % 100 == 0) {
                     int upTo = i;
-                    Eventually.await(PATIENCE, () -> "written", () -> log.writtenLines() > upTo);
+                    Eventually.await(TIMEOUT, () -> "written", () -> log.writtenLines() > upTo);
                 }
             }
         }

@@ -111,7 +111,7 @@ class AuditNotesTest {
 
     @Test
     void getsAndPutsRecordKeyRangeEndAndLease() throws IOException {
-        Map<MessageLite, String> told = Map.of(
+        Map<MessageLite, String> details = Map.of(
                 get(""), "\"\"}]",
                 get("a\"\\\n\u00e4"), "\"a\\\"\\\\\\\\\\\\x0a\\\\xc3\\\\xa4\"}]",
                 get("k".repeat(200)), '"' + "k".repeat(200) + "\"}]",
@@ -120,7 +120,7 @@ class AuditNotesTest {
                 get("a").toBuilder().setRangeEnd(K).build(), "\"a\",\"end\":\"k\"}]",
                 PutRequest.newBuilder().setKey(K).setValue(K).build(), "\"k\"}]",
                 PutRequest.newBuilder().setKey(K).setLease(255).build(), "\"k\"}],\"lease\":\"ff\"");
-        for (Map.Entry<MessageLite, String> each : told.entrySet()) {
+        for (Map.Entry<MessageLite, String> each : details.entrySet()) {
             notes.clear();
             notes.add(log.begin("m", ORIGINS.get(0)).request(each.getKey()));
             assertThat(lines())

@@ -35,18 +35,18 @@ class AuditPagesTest {
 
     @Test
     void notifiesOnceAtHalfCapacity() {
-        AtomicInteger told = new AtomicInteger();
-        AuditPages pages = new AuditPages((long) PAGES * AuditPage.BYTES, told::incrementAndGet);
+        AtomicInteger notifications = new AtomicInteger();
+        AuditPages pages = new AuditPages((long) PAGES * AuditPage.BYTES, notifications::incrementAndGet);
 
         assertThat(add(pages, PAGE_LINES)).isZero();
-        assertThat(told).hasValue(0);
+        assertThat(notifications).hasValue(0);
         assertThat(add(pages, PAGES * PAGE_LINES)).isPositive();
-        assertThat(told).hasValue(1);
+        assertThat(notifications).hasValue(1);
 
         List<AuditPage> all = new ArrayList<>();
         pages.collect(all);
         all.forEach(pages::free);
         assertThat(add(pages, PAGES * PAGE_LINES)).isPositive();
-        assertThat(told).hasValue(2);
+        assertThat(notifications).hasValue(2);
     }
 }

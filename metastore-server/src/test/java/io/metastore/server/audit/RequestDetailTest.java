@@ -44,7 +44,7 @@ class RequestDetailTest {
             LockGrpc.getServiceDescriptor(),
             ElectionGrpc.getServiceDescriptor());
 
-    private static final Set<String> TOLD = new TreeSet<>(List.of(
+    private static final Set<String> AUDITED = new TreeSet<>(List.of(
             "authpb.Permission.key",
             "authpb.Permission.range_end",
             "etcdserverpb.AuthRoleAddRequest.name",
@@ -143,16 +143,16 @@ class RequestDetailTest {
 
     @Test
     void onlyTheseFieldsAreLogged() {
-        Set<String> told = new TreeSet<>();
+        Set<String> audited = new TreeSet<>();
         int count = 0;
         for (Message request : requests()) {
             for (Message filled : filled(request, DEPTH)) {
-                MARK.matcher(lineOf(filled)).results().forEach(found -> told.add(found.group(1)));
+                MARK.matcher(lineOf(filled)).results().forEach(found -> audited.add(found.group(1)));
                 count++;
             }
         }
         assertThat(count).isGreaterThan(100);
-        assertThat(told).isEqualTo(TOLD);
+        assertThat(audited).isEqualTo(AUDITED);
     }
 
     @Test

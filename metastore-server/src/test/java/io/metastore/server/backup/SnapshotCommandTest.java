@@ -56,7 +56,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void restoresAWholeDirectoryAndNoMore() throws IOException {
+    void restoreCreatesOnlyTheMemberDirectory() throws IOException {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target)).isZero();
 
         assertThat(target.resolve("member/identity")).exists();
@@ -106,7 +106,7 @@ class SnapshotCommandTest {
                 .build()
                 .start()
                 .close();
-        restore[2] = "--data-dir=" + directory.resolve("copy"); // of the same name, URL and token
+        restore[2] = "--data-dir=" + directory.resolve("copy"); // restores the same member ID again
         assertThat(run(restore)).isEqualTo(1);
         assertThat(errors()).contains("holds the raft log of a member whose data directory is missing");
         assertThat(directory.resolve("copy")).doesNotExist();
@@ -115,7 +115,7 @@ class SnapshotCommandTest {
 
     /** For example, a container mounts the directory under another path. */
     @Test
-    void aRaftLogWithinTheDataDirectoryMovesAlong() throws IOException {
+    void walDirInsideTheDataDirectorySurvivesAMove() throws IOException {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + target.resolve("wal")))
                 .isZero();
 
@@ -190,7 +190,7 @@ class SnapshotCommandTest {
     }
 
     @Test
-    void refusesAChangedByte() throws IOException {
+    void rejectsACorruptSnapshot() throws IOException {
         byte[] file = Files.readAllBytes(snapshot);
         file[5000] ^= 1;
         Path changed = Files.write(directory.resolve("changed.db"), file);

@@ -22,7 +22,7 @@ class DataLossDetectorTest {
         return new DataLossDetector(store, served, foundsAlone, true, clock::get, losses::incrementAndGet);
     }
 
-    private DataLossDetector restartFounder() {
+    private DataLossDetector restartInitialMember() {
         return new DataLossDetector(store, true, true, false, clock::get, losses::incrementAndGet);
     }
 
@@ -74,7 +74,7 @@ class DataLossDetectorTest {
     /** By now the member has data, but not the data that its peers rely on. */
     @Test
     void soleInitialMemberRejectsUnknownPeersAfterARestart() {
-        DataLossDetector life = restartFounder();
+        DataLossDetector life = restartInitialMember();
         put(1);
         assertThat(life.serves()).isTrue();
 
@@ -85,7 +85,7 @@ class DataLossDetectorTest {
     /** The member applies the tail of its log only once there is a leader, and the election may need its peers. */
     @Test
     void acceptsPeersWhenOnlyTheLogHasOtherMembers() {
-        DataLossDetector life = restartFounder();
+        DataLossDetector life = restartInitialMember();
         put(1);
         life.hasOthersInLog();
 

@@ -101,10 +101,10 @@ class LocalClusterTest {
                         .getGrantedTTL())
                 .isEqualTo(60);
         for (LocalMember member : cluster.members()) {
-            BlockingQueue<String> told = new LinkedBlockingQueue<>();
-            StreamObserver<LeaseKeepAliveRequest> renewals = keepAlive(LeaseGrpc.newStub(member.channel()), told);
+            BlockingQueue<String> reported = new LinkedBlockingQueue<>();
+            StreamObserver<LeaseKeepAliveRequest> renewals = keepAlive(LeaseGrpc.newStub(member.channel()), reported);
             renewals.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
-            assertThat(told.poll(20, TimeUnit.SECONDS))
+            assertThat(reported.poll(20, TimeUnit.SECONDS))
                     .as("at %s", member.name())
                     .isEqualTo("ttl 60");
         }
@@ -415,34 +415,34 @@ class LocalClusterTest {
     void aKeepAliveThatNeedsALeaderEndsWithoutOne() throws Exception {
         start(2);
         LocalMember left = cluster.awaitFollower();
-        BlockingQueue<String> told = new LinkedBlockingQueue<>();
+        BlockingQueue<String> reported = new LinkedBlockingQueue<>();
         StreamObserver<LeaseKeepAliveRequest> call =
-                keepAlive(LeaseGrpc.newStub(left.channel()).withInterceptors(needsLeader()), told);
+                keepAlive(LeaseGrpc.newStub(left.channel()).withInterceptors(needsLeader()), reported);
         call.onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
-        assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo("ttl 0");
+        assertThat(reported.poll(20, TimeUnit.SECONDS)).isEqualTo("ttl 0");
 
         cluster.stop(cluster.awaitLeader());
 
-        assertThat(told.poll(30, TimeUnit.SECONDS)).isEqualTo("UNAVAILABLE: " + EtcdError.NO_LEADER.text());
+        assertThat(reported.poll(30, TimeUnit.SECONDS)).isEqualTo("UNAVAILABLE: " + EtcdError.NO_LEADER.text());
     }
 
     /** Opens a keep-alive stream that reports each response and the final status. */
     private static StreamObserver<LeaseKeepAliveRequest> keepAlive(
-            LeaseGrpc.LeaseStub leases, BlockingQueue<String> told) {
+            LeaseGrpc.LeaseStub leases, BlockingQueue<String> reported) {
         return leases.leaseKeepAlive(new StreamObserver<>() {
             @Override
             public void onNext(LeaseKeepAliveResponse response) {
-                told.add("ttl " + response.getTTL());
+                reported.add("ttl " + response.getTTL());
             }
 
             @Override
             public void onError(Throwable failure) {
-                told.add(String.valueOf(failure.getMessage()));
+                reported.add(String.valueOf(failure.getMessage()));
             }
 
             @Override
             public void onCompleted() {
-                told.add("completed");
+                reported.add("completed");
             }
         });
     }
@@ -456,7 +456,7 @@ class LocalClusterTest {
                 LocalCluster.BOUND, () -> "no leader", () -> left.get("/health").contains("RAFT NO LEADER"));
 
         ListenableFuture<MemberPromoteResponse> promotion = ClusterGrpc.newFutureStub(left.channel())
-                .withExecutor(Runnable::run) // so that a refusal would be here at once
+                .withExecutor(Runnable::run) // delivers a rejection synchronously
                 .memberPromote(MemberPromoteRequest.newBuilder().setID(7).build());
         assertThat(promotion.isDone()).isFalse();
         assertThatThrownBy(() -> LeaseGrpc.newBlockingStub(left.channel())

@@ -38,16 +38,16 @@ class MemberAttributesPublisherTest {
     /** In a two-member cluster, the remaining member cannot continue alone until both have committed the change. */
     @Test
     void removedMemberParticipatesUntilItsPeersNoLongerNeedIt() {
-        AtomicInteger looks = new AtomicInteger();
+        AtomicInteger polls = new AtomicInteger();
         MemberAttributesPublisher publication = new MemberAttributesPublisher(
                 new MemberStore(new MemoryEngine()),
                 command -> CompletableFuture.completedFuture(new Outcome.Rejected(EtcdError.MEMBER_NOT_FOUND)),
-                () -> looks.incrementAndGet() == 3,
+                () -> polls.incrementAndGet() == 3,
                 () -> false);
 
         assertThatThrownBy(() -> publication.publish(new Member(1, "a", List.of(), List.of(), false), List.of()))
                 .isInstanceOf(StartException.class)
                 .hasMessage("the member has been permanently removed from the cluster");
-        assertThat(looks).hasValue(3);
+        assertThat(polls).hasValue(3);
     }
 }

@@ -18,9 +18,9 @@ class MemberListFlusherTest {
     private final MemberStore store = new MemberStore(engine);
     private final AtomicInteger flushes = new AtomicInteger();
     private final AtomicBoolean busy = new AtomicBoolean();
-    private final AtomicBoolean room = new AtomicBoolean(true);
+    private final AtomicBoolean hasFreeSpace = new AtomicBoolean(true);
     private final MemberListFlusher durable =
-            new MemberListFlusher(store, room::get, flushes::incrementAndGet, task -> {
+            new MemberListFlusher(store, hasFreeSpace::get, flushes::incrementAndGet, task -> {
                 if (busy.get()) {
                     throw new RejectedExecutionException("busy");
                 }
@@ -65,11 +65,11 @@ class MemberListFlusherTest {
     void nothingIsFlushedToADiskThatIsNearlyFull() {
         put(1, "a");
         put(2, "b");
-        room.set(false);
+        hasFreeSpace.set(false);
         durable.tick();
         assertThat(flushes).as("without room").hasValue(0);
 
-        room.set(true);
+        hasFreeSpace.set(true);
         durable.tick();
         assertThat(flushes).as("with room again").hasValue(1);
     }

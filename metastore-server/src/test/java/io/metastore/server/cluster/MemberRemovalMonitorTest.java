@@ -65,7 +65,7 @@ class MemberRemovalMonitorTest {
     void soleVoterKeepsRunningWithoutATimeLimit() {
         removed.add(SELF);
         lastWithVote.set(true);
-        for (int look = 0; look <= MemberRemovalMonitor.TIMEOUT_TICKS; look++) {
+        for (int tick = 0; tick <= MemberRemovalMonitor.TIMEOUT_TICKS; tick++) {
             monitor.tick();
         }
         assertThat(stopped).isFalse();
@@ -82,7 +82,7 @@ class MemberRemovalMonitorTest {
     @Test
     void removedMemberEventuallyStops() {
         removed.add(SELF);
-        for (int look = 1; look < MemberRemovalMonitor.TIMEOUT_TICKS; look++) {
+        for (int tick = 1; tick < MemberRemovalMonitor.TIMEOUT_TICKS; tick++) {
             monitor.tick();
         }
         assertThat(stopped).isFalse();

@@ -57,16 +57,16 @@ class MembershipTest {
     }
 
     /** Adds a voter without starting it. */
-    private Member add(LocalMember asked, String name) {
-        return add(asked, name, false);
+    private Member add(LocalMember via, String name) {
+        return add(via, name, false);
     }
 
-    private Member addLearner(LocalMember asked, String name) {
-        return add(asked, name, true);
+    private Member addLearner(LocalMember via, String name) {
+        return add(via, name, true);
     }
 
-    private Member add(LocalMember asked, String name, boolean learner) {
-        return asked.cluster()
+    private Member add(LocalMember via, String name, boolean learner) {
+        return via.cluster()
                 .memberAdd(MemberAddRequest.newBuilder()
                         .addPeerURLs(cluster.newPeerUrl(name))
                         .setIsLearner(learner)
@@ -75,8 +75,8 @@ class MembershipTest {
     }
 
     /** Removes a member and returns the remaining ones. */
-    private static List<Member> remove(LocalMember asked, long id) {
-        return asked.cluster()
+    private static List<Member> remove(LocalMember via, long id) {
+        return via.cluster()
                 .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build())
                 .getMembersList();
     }
@@ -104,7 +104,7 @@ class MembershipTest {
         LocalMember leader = cluster.awaitLeader();
         long neededId = cluster.awaitFollower().id();
 
-        // For longer than new connections count as unhealthy anyway.
+        // Keep trying beyond the period in which every new connection counts as unhealthy.
         boolean allowed = Eventually.holds(
                 Duration.ofSeconds(6), () -> remove(leader, neededId).size() < 3);
 
@@ -258,7 +258,7 @@ class MembershipTest {
                 .containsExactly("http://a:1", "http://my_host:1");
     }
 
-    /** As when the limit is raised one member after the other. */
+    /** The limits differ during a rolling restart that raises them. */
     @Test
     void memberReplicatesEntriesAboveItsOwnRequestLimit() throws Exception {
         cluster = new LocalCluster(directory, 1, Map.of(Flag.MAX_REQUEST_BYTES, "16000000"));
@@ -324,13 +324,13 @@ class MembershipTest {
     @Test
     void soleInitialMemberThatLostItsDataCannotRejoin() throws Exception {
         start(1);
-        LocalMember founder = cluster.awaitLeader();
-        add(founder, "m2");
+        LocalMember initial = cluster.awaitLeader();
+        add(initial, "m2");
         LocalMember other = cluster.join("m2");
         other.put("so it knows that the founder has served");
-        cluster.stop(founder);
+        cluster.stop(initial);
         Files.move(directory.resolve("m1"), directory.resolve("lost"));
-        String alone = "m1=" + founder.peerUrl();
+        String alone = "m1=" + initial.peerUrl();
         Map<Flag, String> asAtFirst = Map.of(Flag.INITIAL_CLUSTER, alone, Flag.INITIAL_CLUSTER_STATE, "new");
 
         // Before it serves, or a moment later.
@@ -351,10 +351,10 @@ class MembershipTest {
     @Test
     void soleInitialMemberRejoinsMembersAddedLater() throws Exception {
         start(1);
-        LocalMember founder = cluster.awaitLeader();
-        add(founder, "m2");
+        LocalMember initial = cluster.awaitLeader();
+        add(initial, "m2");
         cluster.join("m2").put("so it knows that the founder has served");
-        cluster.stop(founder);
+        cluster.stop(initial);
 
         cluster.join("m1").put("after");
     }

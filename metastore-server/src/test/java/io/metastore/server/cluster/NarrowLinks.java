@@ -19,7 +19,7 @@ import java.util.concurrent.Executors;
  */
 final class NarrowLinks implements AutoCloseable {
 
-    private static final int ROOM_BYTES = 256 << 10;
+    private static final int CAPACITY_BYTES = 256 << 10;
     private static final int PIECE_BYTES = 16 << 10;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -89,7 +89,7 @@ final class NarrowLinks implements AutoCloseable {
 
     /** Blocks while a connection is over its limit. Returns the bytes that still count towards the limit. */
     private synchronized int admit(int passed) throws InterruptedException {
-        if (narrow && passed > ROOM_BYTES) {
+        if (narrow && passed > CAPACITY_BYTES) {
             full++;
             while (narrow) {
                 wait();

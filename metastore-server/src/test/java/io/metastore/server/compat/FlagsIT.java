@@ -30,13 +30,13 @@ class FlagsIT {
     /** Flags that etcd's help lists but etcd rejects. */
     private static final List<String> ONLY_IN_HELP = List.of("discovery", "discovery-proxy");
     /** Defaults that etcd's help words differently or omits. */
-    private static final Map<Flag, String> TOLD_OTHERWISE = Map.of(
+    private static final Map<Flag, String> DEFAULTS_WORDED_DIFFERENTLY = Map.of(
             Flag.MAX_CONCURRENT_STREAMS, "math.MaxUint32",
             Flag.DATA_DIR, "${name}.etcd",
             Flag.INITIAL_CLUSTER, "default=http://localhost:2380",
             Flag.ENABLE_GRPC_GATEWAY, "");
     /** Flags whose defaults appear only in etcd's code (server/embed/config.go, NewConfig), not in its help. */
-    private static final List<Flag> NOT_TOLD = List.of(
+    private static final List<Flag> DEFAULTS_NOT_IN_HELP = List.of(
             Flag.MEMORY_MLOCK,
             Flag.BOOTSTRAP_DEFRAG_THRESHOLD_MEGABYTES,
             Flag.COMPACTION_SLEEP_INTERVAL,
@@ -98,10 +98,10 @@ class FlagsIT {
 
         assertThat(etcdsFlags().stream().map(Flag::flagName)).containsExactlyInAnyOrderElementsOf(etcds.keySet());
         for (Flag flag : etcdsFlags()) {
-            if (!NOT_TOLD.contains(flag)) {
+            if (!DEFAULTS_NOT_IN_HELP.contains(flag)) {
                 assertThat(etcds.get(flag.flagName()))
                         .as(flag.flagName())
-                        .isEqualTo(TOLD_OTHERWISE.getOrDefault(flag, flag.defaultValue()));
+                        .isEqualTo(DEFAULTS_WORDED_DIFFERENTLY.getOrDefault(flag, flag.defaultValue()));
             }
         }
     }

@@ -168,11 +168,12 @@ class ArgumentsTest {
     @Test
     void everyIgnoredGateIsReported() throws Exception {
         for (FeatureGates.Gate gate : FeatureGates.Gate.values()) {
-            String toldOfIt = "feature gate %s has no effect: %s"
+            String expectedWarning = "feature gate %s has no effect: %s"
                     .formatted(gate.gateName(), gate.effect().why());
-            List<String> told = warnings("--feature-gates=" + gate.gateName() + "=" + !gate.byDefault());
+            List<String> logged = warnings("--feature-gates=" + gate.gateName() + "=" + !gate.byDefault());
 
-            assertThat(told).isEqualTo(gate.effect().kind() == FlagEffect.Kind.NONE ? List.of(toldOfIt) : List.of());
+            assertThat(logged)
+                    .isEqualTo(gate.effect().kind() == FlagEffect.Kind.NONE ? List.of(expectedWarning) : List.of());
         }
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(10)
 class InitialClusterTest {
 
-    private static List<URI> founder(String cluster, String advertised) throws Exception {
+    private static List<URI> initialMemberUrls(String cluster, String advertised) throws Exception {
         return InitialCluster.of(cluster, "t").requireFounder("a", InitialCluster.peerUrls(advertised));
     }
 
@@ -27,7 +27,7 @@ class InitialClusterTest {
             a=http://localhost:1                | http://127.0.0.1:1 | --initial-cluster has a=http://localhost:1
             """)
     void rejectsInconsistentSettings(String cluster, String advertised, String reason) {
-        assertThatThrownBy(() -> founder(cluster, advertised))
+        assertThatThrownBy(() -> initialMemberUrls(cluster, advertised))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining(reason);
     }
@@ -41,7 +41,7 @@ class InitialClusterTest {
     /** 127.1 stands in for a host name, because it also has to be resolved. */
     @Test
     void hostNameMatchesItsResolvedAddress() throws Exception {
-        assertThat(founder("a=http://127.1:1,a=http://127.0.0.1:2", "http://127.0.0.1:1,http://127.1:2"))
+        assertThat(initialMemberUrls("a=http://127.1:1,a=http://127.0.0.1:2", "http://127.0.0.1:1,http://127.1:2"))
                 .hasToString("[http://127.0.0.1:2, http://127.1:1]");
     }
 }

@@ -14,7 +14,7 @@ class VerdictTest {
     private static final KvHash MINE = new KvHash(100, 5, 20);
     private static final KvHash LATER = new KvHash(300, 8, 25);
 
-    private static PeerHash told(long member, int hash) {
+    private static PeerHash reported(long member, int hash) {
         return new PeerHash.Told(member, hash, MINE.compactRevision(), MINE.hashRevision());
     }
 
@@ -32,45 +32,46 @@ class VerdictTest {
 
     @Test
     void matchingHashesReportNoCorruption() {
-        assertThat(ofCompaction(told(2, 100), told(3, 100)))
+        assertThat(ofCompaction(reported(2, 100), reported(3, 100)))
                 .satisfies(verdict -> assertThat(verdict.accused()).isEmpty())
                 .satisfies(verdict -> assertThat(verdict.complete()).isTrue());
-        assertThat(ofStates(told(2, 100), told(3, 100)).accused()).isEmpty();
+        assertThat(ofStates(reported(2, 100), reported(3, 100)).accused()).isEmpty();
     }
 
     @Test
     void incomparableMemberIsDeferredToTheNextCompaction() {
         PeerHash compactedElsewhere = new PeerHash.Told(3, 200, 4, 20);
 
-        assertThat(ofCompaction(told(2, 100), silent(3)).accused()).isEmpty();
-        assertThat(ofCompaction(told(2, 100), silent(3)).complete()).isFalse();
-        assertThat(ofCompaction(told(2, 100), compactedElsewhere).accused()).isEmpty();
-        assertThat(ofCompaction(told(2, 100), compactedElsewhere).complete()).isFalse();
+        assertThat(ofCompaction(reported(2, 100), silent(3)).accused()).isEmpty();
+        assertThat(ofCompaction(reported(2, 100), silent(3)).complete()).isFalse();
+        assertThat(ofCompaction(reported(2, 100), compactedElsewhere).accused()).isEmpty();
+        assertThat(ofCompaction(reported(2, 100), compactedElsewhere).complete())
+                .isFalse();
     }
 
     @Test
     void minorityIsReportedCorruptEvenIfItIsTheLeader() {
-        assertThat(ofCompaction(told(2, 100), told(3, 200)).accused()).containsExactly(3L);
-        assertThat(ofCompaction(told(2, 200), told(3, 200)).accused()).containsExactly(SELF);
-        assertThat(ofCompaction(told(2, 100), told(3, 100), told(4, 7), told(5, 8))
+        assertThat(ofCompaction(reported(2, 100), reported(3, 200)).accused()).containsExactly(3L);
+        assertThat(ofCompaction(reported(2, 200), reported(3, 200)).accused()).containsExactly(SELF);
+        assertThat(ofCompaction(reported(2, 100), reported(3, 100), reported(4, 7), reported(5, 8))
                         .accused())
                 .containsExactly(4L, 5L);
     }
 
     @Test
     void clusterIsReportedCorruptWithoutAMajorityOfAllMembers() {
-        assertThat(ofCompaction(told(2, 200)).accused()).containsExactly(Verdict.EVERYBODY);
-        assertThat(ofCompaction(told(2, 200), told(3, 300)).accused()).containsExactly(Verdict.EVERYBODY);
+        assertThat(ofCompaction(reported(2, 200)).accused()).containsExactly(Verdict.EVERYBODY);
+        assertThat(ofCompaction(reported(2, 200), reported(3, 300)).accused()).containsExactly(Verdict.EVERYBODY);
         // Two agree, but they are not three of five.
-        assertThat(ofCompaction(told(2, 100), told(3, 300), silent(4), silent(5))
+        assertThat(ofCompaction(reported(2, 100), reported(3, 300), silent(4), silent(5))
                         .accused())
                 .containsExactly(Verdict.EVERYBODY);
     }
 
     @Test
     void firstDivergedFollowerIsReportedCorrupt() {
-        assertThat(ofStates(told(2, 200), told(3, 200)).accused()).containsExactly(2L);
-        assertThat(ofStates(silent(2), told(3, 200)).accused()).containsExactly(3L);
+        assertThat(ofStates(reported(2, 200), reported(3, 200)).accused()).containsExactly(2L);
+        assertThat(ofStates(silent(2), reported(3, 200)).accused()).containsExactly(3L);
         assertThat(ofStates(new PeerHash.Told(2, 200, 8, 20)).accused()).isEmpty();
     }
 
@@ -84,7 +85,8 @@ class VerdictTest {
     void leaderWithAnUnstableHashReportsItselfCorrupt() {
         KvHash again = new KvHash(101, MINE.compactRevision(), MINE.hashRevision());
 
-        assertThat(Verdict.ofStates(SELF, MINE, again, List.of(told(2, 100))).accused())
+        assertThat(Verdict.ofStates(SELF, MINE, again, List.of(reported(2, 100)))
+                        .accused())
                 .containsExactly(SELF);
     }
 }

@@ -129,7 +129,7 @@ class ResponseMemoryTest {
         return call;
     }
 
-    private Client ask() throws InterruptedException {
+    private Client sendRequest() throws InterruptedException {
         Client client = new Client();
         call(client);
         loop.take().run();
@@ -139,12 +139,12 @@ class ResponseMemoryTest {
     @Test
     void unreadResponsesExhaustTheMemoryLimit() throws Exception {
         store(1, 3 * MIB);
-        Client slow = ask();
+        Client slow = sendRequest();
         assertThat(slow.answer).startsWith("{\"kvs\":[{\"key\":\"azA=\",\"value\":\"AAAA");
 
-        assertThat(ask().answer).isEqualTo(TOO_MANY);
+        assertThat(sendRequest().answer).isEqualTo(TOO_MANY);
         slow.taken.trySuccess();
-        assertThat(ask().answer).startsWith("{\"kvs\":");
+        assertThat(sendRequest().answer).startsWith("{\"kvs\":");
     }
 
     @Test
@@ -152,11 +152,11 @@ class ResponseMemoryTest {
         String refusal =
                 ".*\"grpc: trying to send message larger than max \\(\\d+ vs\\. 8388608\\); .*--memory-budget\\)\"}";
         store(1, 4 * MIB);
-        assertThat(ask().answer).matches(refusal);
+        assertThat(sendRequest().answer).matches(refusal);
         store(60_000, 10); // little more than a MiB, but many objects
-        assertThat(ask().answer).matches(refusal);
+        assertThat(sendRequest().answer).matches(refusal);
         store(1, 3 * MIB);
-        assertThat(ask().answer).startsWith("{\"kvs\":");
+        assertThat(sendRequest().answer).startsWith("{\"kvs\":");
     }
 
     @Test
@@ -167,7 +167,7 @@ class ResponseMemoryTest {
         call.cancel();
         end.run();
 
-        assertThat(ask().answer).startsWith("{\"kvs\":");
+        assertThat(sendRequest().answer).startsWith("{\"kvs\":");
     }
 
     @Test
@@ -179,6 +179,6 @@ class ResponseMemoryTest {
         loop.take().run();
 
         assertThat(client.answer).isEqualTo(TOO_MANY);
-        assertThat(ask().answer).startsWith("{\"kvs\":");
+        assertThat(sendRequest().answer).startsWith("{\"kvs\":");
     }
 }

@@ -356,11 +356,11 @@ class AuditTest {
         call.request(2);
         long begun = System.nanoTime();
         Eventually.await(Duration.ofSeconds(10), () -> "time passes", () -> System.nanoTime() - begun > 500_000_000);
-        long asked = System.nanoTime();
+        long requestNanos = System.nanoTime();
         call.sendMessage(get);
         call.halfClose();
         assertThat(answered.await(20, TimeUnit.SECONDS)).isTrue();
-        double seconds = (System.nanoTime() - asked) / 1e9;
+        double seconds = (System.nanoTime() - requestNanos) / 1e9;
 
         String sum = "etcd_server_request_duration_seconds_sum{success=\"true\",type=\"Range\"}";
         assertThat(Scrape.of(endpoint).grown(sum, before)).isPositive().isLessThan(seconds + 0.25);

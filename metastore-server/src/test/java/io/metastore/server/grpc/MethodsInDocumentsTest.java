@@ -31,18 +31,20 @@ class MethodsInDocumentsTest {
     /** Checks that the compatibility tables cover every method and request option. */
     @Test
     void compatibilityPageCoversEveryOptionOfEveryMethod() throws Exception {
-        Map<String, List<String>> told = new TreeMap<>();
+        Map<String, List<String>> documented = new TreeMap<>();
         for (String line : Files.readAllLines(Path.of("../docs/compatibility.md"))) {
             if (METHODS.matcher(line).matches()) {
                 String[] cells = line.split("\\|", -1);
                 for (String method : words(cells[1])) {
-                    told.computeIfAbsent(method, none -> new ArrayList<>()).addAll(words(cells[2]));
+                    documented
+                            .computeIfAbsent(method, none -> new ArrayList<>())
+                            .addAll(words(cells[2]));
                 }
             }
         }
-        told.values().forEach(options -> options.sort(Comparator.naturalOrder()));
+        documented.values().forEach(options -> options.sort(Comparator.naturalOrder()));
 
-        assertThat(told).containsExactlyEntriesOf(options());
+        assertThat(documented).containsExactlyEntriesOf(options());
     }
 
     private static List<String> words(String cell) {

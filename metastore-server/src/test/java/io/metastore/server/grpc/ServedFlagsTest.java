@@ -101,7 +101,7 @@ class ServedFlagsTest {
         }
         assertThat(disk).isNotEmptyDirectory();
 
-        // The state is in memory: what is there after a start has been read from the log.
+        // With the memory engine, any data after a restart was replayed from the Raft log.
         for (Map<Flag, String> same : List.of(there, Map.<Flag, String>of())) {
             try (EmbeddedMember member = start(same)) {
                 assertThat(AuthFixture.get(member.channel(), "a")).isEqualTo(1);
@@ -168,7 +168,7 @@ class ServedFlagsTest {
         return socket;
     }
 
-    /** The types of all frames that come until the member closes the connection. */
+    /** The types of all frames received until the member closes the connection. */
     private static List<Integer> frames(Socket socket) throws IOException {
         DataInputStream answer = new DataInputStream(socket.getInputStream());
         List<Integer> types = new ArrayList<>();

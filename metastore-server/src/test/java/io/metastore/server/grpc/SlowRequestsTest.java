@@ -61,11 +61,11 @@ class SlowRequestsTest {
 
     @Test
     void slowCallIsLoggedWithEtcdsMessage() throws Exception {
-        ask(Map.of(Flag.WARNING_UNARY_REQUEST_DURATION, "1ns")); // 0 stands for the default
+        sendRequests(Map.of(Flag.WARNING_UNARY_REQUEST_DURATION, "1ns")); // 0 stands for the default
 
-        assertThat(told(applies)).isEmpty();
-        List<Map<String, String>> told = told(calls);
-        assertThat(told).allSatisfy(line -> assertThat(line)
+        assertThat(logged(applies)).isEmpty();
+        List<Map<String, String>> logged = logged(calls);
+        assertThat(logged).allSatisfy(line -> assertThat(line)
                 .containsEntry("message", "request stats")
                 .containsKeys(
                         "start time",
@@ -77,7 +77,7 @@ class SlowRequestsTest {
                         "response count",
                         "response size",
                         "request content"));
-        assertThat(told)
+        assertThat(logged)
                 .anySatisfy(line -> assertThat(line)
                         .containsEntry("response type", "/etcdserverpb.KV/Put")
                         .containsEntry("request count", "1")
@@ -89,17 +89,17 @@ class SlowRequestsTest {
                 .anySatisfy(line -> assertThat(line.get("request content"))
                         .startsWith("compare:<target: VALUE")
                         .contains("success:<request_put:<key: \"key\" value_size:6>>"));
-        assertThat(told.toString()).doesNotContain("secret");
+        assertThat(logged.toString()).doesNotContain("secret");
     }
 
     @Test
     void slowApplyIsLoggedWithEtcdsMessage() throws Exception {
-        ask(Map.of(Flag.WARNING_APPLY_DURATION, "0"));
+        sendRequests(Map.of(Flag.WARNING_APPLY_DURATION, "0"));
 
         assertThat(slowApplies).isPositive();
-        assertThat(told(calls)).isEmpty();
-        List<Map<String, String>> told = told(applies);
-        assertThat(told)
+        assertThat(logged(calls)).isEmpty();
+        List<Map<String, String>> logged = logged(applies);
+        assertThat(logged)
                 .allSatisfy(line -> assertThat(line)
                         .containsEntry("message", "apply request took too long")
                         .containsEntry("expected-duration", "0.000µs")
@@ -108,19 +108,19 @@ class SlowRequestsTest {
                 .anySatisfy(line -> assertThat(line)
                         .containsEntry("prefix", "read-only range ")
                         .containsEntry("request", "key: \"key\""));
-        assertThat(told.toString()).doesNotContain("secret");
+        assertThat(logged.toString()).doesNotContain("secret");
     }
 
     @Test
     void fastRequestIsNotLogged() throws Exception {
-        ask(Map.of(Flag.WARNING_APPLY_DURATION, "1h", Flag.WARNING_UNARY_REQUEST_DURATION, "1h"));
+        sendRequests(Map.of(Flag.WARNING_APPLY_DURATION, "1h", Flag.WARNING_UNARY_REQUEST_DURATION, "1h"));
 
         assertThat(slowApplies).isZero();
-        assertThat(told(applies)).isEmpty();
-        assertThat(told(calls)).isEmpty();
+        assertThat(logged(applies)).isEmpty();
+        assertThat(logged(calls)).isEmpty();
     }
 
-    private void ask(Map<Flag, String> options) throws Exception {
+    private void sendRequests(Map<Flag, String> options) throws Exception {
         Map<Flag, String> all =
                 new HashMap<>(Map.of(Flag.WARNING_APPLY_DURATION, "1h", Flag.WARNING_UNARY_REQUEST_DURATION, "1h"));
         all.putAll(options);
@@ -143,7 +143,7 @@ class SlowRequestsTest {
         }
     }
 
-    private static List<Map<String, String>> told(ListAppender<ILoggingEvent> appender) {
+    private static List<Map<String, String>> logged(ListAppender<ILoggingEvent> appender) {
         return List.copyOf(appender.list).stream()
                 .map(event -> {
                     Map<String, String> line = new HashMap<>();

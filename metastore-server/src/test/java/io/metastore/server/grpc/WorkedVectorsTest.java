@@ -116,7 +116,7 @@ class WorkedVectorsTest {
 
     @ParameterizedTest
     @EnumSource(StorageEngine.class)
-    void leasesTakeTheirKeysWithThem(StorageEngine engine) throws Exception {
+    void revokingALeaseDeletesOnlyAttachedKeys(StorageEngine engine) throws Exception {
         try (EmbeddedMember member = EmbeddedMember.start(directory, engine)) {
             kv = KVGrpc.newBlockingStub(member.channel());
             lease = LeaseGrpc.newBlockingStub(member.channel());
@@ -213,7 +213,7 @@ class WorkedVectorsTest {
 
             compact(100);
 
-            // Until then the hash would name the compaction.
+            // HashKV reports the previous compact revision only once the compaction has finished.
             assertThat(MaintenanceGrpc.newBlockingStub(member.channel())
                             .hashKV(HashKVRequest.newBuilder().setRevision(100).build())
                             .getCompactRevision())

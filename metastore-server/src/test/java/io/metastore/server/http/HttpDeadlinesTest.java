@@ -51,18 +51,18 @@ class HttpDeadlinesTest {
     /** For example, a response of many megabytes over a slow link. */
     @Test
     void responseHasNoDeadline() {
-        List<ChannelPromise> onTheirWay = new ArrayList<>();
+        List<ChannelPromise> writesInFlight = new ArrayList<>();
         connection.pipeline().addFirst(new ChannelOutboundHandlerAdapter() {
             @Override
             public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-                onTheirWay.add(promise);
+                writesInFlight.add(promise);
             }
         });
         answerAtOnce();
         connection.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
 
         assertThat(isOpenAfter(3_600)).isTrue();
-        onTheirWay.forEach(ChannelPromise::setSuccess);
+        writesInFlight.forEach(ChannelPromise::setSuccess);
         assertThat(isOpenAfter(60)).isTrue();
         assertThat(isOpenAfter(600)).isFalse();
     }

@@ -24,15 +24,15 @@ class OneRequestAtATimeTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void requestsArePausedUntilTheClientReads(boolean asksAhead) {
-        ask();
-        if (asksAhead) {
-            ask();
+    void requestsArePausedUntilTheClientReads(boolean pipelined) {
+        sendRequest();
+        if (pipelined) {
+            sendRequest();
         }
         clientReads(false);
         connection.writeOutbound(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
-        if (!asksAhead) {
-            ask();
+        if (!pipelined) {
+            sendRequest();
         }
         assertThat(connection.inboundMessages()).hasSize(1);
         assertThat(connection.config().isAutoRead()).isFalse();
@@ -43,7 +43,7 @@ class OneRequestAtATimeTest {
         assertThat(connection.config().isAutoRead()).isTrue();
     }
 
-    private void ask() {
+    private void sendRequest() {
         connection.writeInbound(new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/metrics"));
     }
 

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** etcd's metric families, and how docs/compatibility.md says that ours differ. */
+/** etcd's metric families, and the differences that docs/compatibility.md lists. */
 public final class EtcdMetrics {
     private static final String DIFFERENT = "| Metric | Difference |";
     private static final String ABSENT = "| Absent metric | Reason |";

@@ -52,10 +52,10 @@ class PeerNetworkTest {
 
     private final List<PeerNetwork> networks = new ArrayList<>();
     private final Set<Long> removed = ConcurrentHashMap.newKeySet();
-    private final AtomicBoolean toldRemoved = new AtomicBoolean();
+    private final AtomicBoolean removalReported = new AtomicBoolean();
     private final Set<Long> served = ConcurrentHashMap.newKeySet();
     private final Set<Long> withoutData = ConcurrentHashMap.newKeySet();
-    private final Map<Long, Integer> asked = new ConcurrentHashMap<>();
+    private final Map<Long, Integer> requestCounts = new ConcurrentHashMap<>();
 
     @AfterEach
     void close() {
@@ -78,7 +78,7 @@ class PeerNetworkTest {
                         MAX_MESSAGE_BYTES,
                         "test-" + id + "-",
                         Duration.ofSeconds(1),
-                        () -> toldRemoved.set(true)),
+                        () -> removalReported.set(true)),
                 new ClusterView() {
                     @Override
                     public boolean wasRemoved(long member) {
@@ -87,7 +87,7 @@ class PeerNetworkTest {
 
                     @Override
                     public MembersResponse members() {
-                        asked.merge(id, 1, Integer::sum);
+                        requestCounts.merge(id, 1, Integer::sum);
                         return MembersResponse.newBuilder()
                                 .setClusterId(clusterId)
                                 .addMembers(
@@ -367,11 +367,11 @@ class PeerNetworkTest {
 
         networks.get(0).keep(12);
         Eventually.await(BOUND, () -> "it is heard", () -> reaches(networks.get(1), 11));
-        assertThat(toldRemoved).isFalse();
+        assertThat(removalReported).isFalse();
         assertThat(networks.get(1).isRemoved()).isFalse();
 
         networks.get(0).forget(12);
-        Eventually.await(BOUND, () -> "it is told", toldRemoved::get);
+        Eventually.await(BOUND, () -> "it is told", removalReported::get);
         assertThat(networks.get(1).isRemoved()).isTrue();
         assertThat(networks.get(1).connectedFor(11)).isNull();
     }
@@ -405,11 +405,11 @@ class PeerNetworkTest {
 
         assertThat(PeerDiscovery.askUntil(DIALER, both, answer -> names(answer, 12), BOUND))
                 .hasValueSatisfying(answer -> assertThat(names(answer, 12)).isTrue());
-        assertThat(asked).containsExactlyInAnyOrderEntriesOf(Map.of(11L, 1, 12L, 1));
+        assertThat(requestCounts).containsExactlyInAnyOrderEntriesOf(Map.of(11L, 1, 12L, 1));
 
-        assertThat(PeerDiscovery.askUntil(DIALER, both, answer -> asked.get(11L) == 3, BOUND))
+        assertThat(PeerDiscovery.askUntil(DIALER, both, answer -> requestCounts.get(11L) == 3, BOUND))
                 .isPresent();
-        assertThat(asked.get(11L)).isEqualTo(3);
+        assertThat(requestCounts.get(11L)).isEqualTo(3);
     }
 
     /** The last response is needed to explain why the join failed. */
@@ -419,7 +419,7 @@ class PeerNetworkTest {
 
         assertThat(PeerDiscovery.askUntil(DIALER, urls, answer -> false, Duration.ofSeconds(2)))
                 .hasValueSatisfying(answer -> assertThat(names(answer, 12)).isTrue());
-        assertThat(asked.get(12L)).isGreaterThan(1);
+        assertThat(requestCounts.get(12L)).isGreaterThan(1);
     }
 
     private static boolean names(MembersResponse answer, long id) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Members on loopback that know each other by certificates, without raft. */
+/** Tests mutual TLS between peers on the loopback interface, without Raft. */
 @Timeout(60)
 class PeerTlsTest {
     private static final Duration BOUND = Duration.ofSeconds(20);
@@ -58,7 +58,7 @@ class PeerTlsTest {
     }
 
     /** A member's TLS settings. The defaults are {@code --peer-client-cert-auth} and the first CA. */
-    private final class Told {
+    private final class TlsSettings {
         private final @Nullable Issued shown;
         private Path trusted = ca.certificate();
         private @Nullable Path revoked;
@@ -67,7 +67,7 @@ class PeerTlsTest {
         private List<String> commonNames = List.of();
         private boolean verifiesAddresses = true;
 
-        Told(@Nullable Issued shown) {
+        TlsSettings(@Nullable Issued shown) {
             this.shown = shown;
         }
 
@@ -87,7 +87,7 @@ class PeerTlsTest {
     }
 
     private TlsConfig mutual(Issued shown) {
-        return new Told(shown).config();
+        return new TlsSettings(shown).config();
     }
 
     private TlsConfig selfSigned(String fixtures) {
@@ -95,7 +95,7 @@ class PeerTlsTest {
         return TlsConfig.verifyingNobody(certificate, List.of(), VERSIONS);
     }
 
-    /** Without a configuration to listen with, it listens in plain text. */
+    /** Starts a member. It listens in plaintext if {@code listening} is null. */
     private URI member(long id, @Nullable TlsConfig listening, TlsConfig calling) throws Exception {
         int port = FreePorts.next();
         URI url = URI.create((listening == null ? "http" : "https") + "://127.0.0.1:" + port);
@@ -141,13 +141,13 @@ class PeerTlsTest {
     }
 
     /** Asserts that a member with this configuration reaches the first member. */
-    private void assertHeard(long id, URI first, TlsConfig calling) throws Exception {
+    private void assertAccepted(long id, URI first, TlsConfig calling) throws Exception {
         PeerNetwork caller = caller(id, first, calling);
         Eventually.await(BOUND, () -> "a connection", () -> reaches(caller, 11));
     }
 
     /** Asserts that a member with this configuration cannot reach the first. Each case also has an accepted control. */
-    private void assertNotHeard(long id, URI first, TlsConfig calling) throws Exception {
+    private void assertRejected(long id, URI first, TlsConfig calling) throws Exception {
         PeerNetwork caller = caller(id, first, calling);
         for (int i = 0; i < 3; i++) {
             assertThat(reaches(caller, 11)).isFalse();
@@ -167,9 +167,9 @@ class PeerTlsTest {
         TlsConfig mine = mutual(ca.issue("m1"));
         URI first = member(11, mine, mine);
 
-        assertHeard(12, first, mutual(ca.issue("m2")));
-        assertNotHeard(13, first, mutual(new TestCa(directory, "others").issue("m2")));
-        assertNotHeard(14, first, new Told(null).config());
+        assertAccepted(12, first, mutual(ca.issue("m2")));
+        assertRejected(13, first, mutual(new TestCa(directory, "others").issue("m2")));
+        assertRejected(14, first, new TlsSettings(null).config());
     }
 
     @ParameterizedTest
@@ -179,8 +179,8 @@ class PeerTlsTest {
         TlsConfig mine = mutual(intermediate.issue("m1"));
         URI first = member(11, mine, mine);
 
-        assertHeard(12, first, mutual(intermediate.issue("m2")));
-        assertNotHeard(13, first, mutual(new TestCa(directory, "others", algorithm).issue("m2")));
+        assertAccepted(12, first, mutual(intermediate.issue("m2")));
+        assertRejected(13, first, mutual(new TestCa(directory, "others", algorithm).issue("m2")));
     }
 
     @Test
@@ -189,11 +189,11 @@ class PeerTlsTest {
         TlsConfig listening = mutual(other.issue("m1"));
         // The member trusts one CA, but presents a certificate from the other.
         URI first = member(11, listening, listening);
-        Told believesOther = new Told(ca.issue("m2"));
+        TlsSettings believesOther = new TlsSettings(ca.issue("m2"));
         believesOther.trusted = other.certificate();
 
-        assertHeard(12, first, believesOther.config());
-        assertNotHeard(13, first, mutual(ca.issue("m3")));
+        assertAccepted(12, first, believesOther.config());
+        assertRejected(13, first, mutual(ca.issue("m3")));
     }
 
     @Test
@@ -202,50 +202,50 @@ class PeerTlsTest {
         URI address = member(11, byName, byName);
         URI name = URI.create("https://localhost:" + address.getPort());
 
-        assertHeard(12, name, mutual(ca.issue("m2")));
-        assertNotHeard(13, address, mutual(ca.issue("m3")));
+        assertAccepted(12, name, mutual(ca.issue("m2")));
+        assertRejected(13, address, mutual(ca.issue("m3")));
     }
 
     @Test
-    void aCertificateForAnotherAddressThanTheCallersIsRefused() throws Exception {
+    void rejectsCertificateThatDoesNotMatchCallerAddress() throws Exception {
         TlsConfig mine = mutual(ca.issue("m1"));
         URI first = member(11, mine, mine);
 
-        assertHeard(12, first, mutual(ca.issueFor("m2", address("127.0.0.1"))));
-        assertHeard(13, first, mutual(ca.issueFor("m3", address("127.0.0.9"), host("localhost"))));
-        assertHeard(14, first, mutual(ca.issueFor("m4")));
-        assertNotHeard(15, first, mutual(ca.issueFor("m5", address("127.0.0.9"))));
-        assertNotHeard(16, first, mutual(ca.issueFor("m6", host("elsewhere.invalid"))));
+        assertAccepted(12, first, mutual(ca.issueFor("m2", address("127.0.0.1"))));
+        assertAccepted(13, first, mutual(ca.issueFor("m3", address("127.0.0.9"), host("localhost"))));
+        assertAccepted(14, first, mutual(ca.issueFor("m4")));
+        assertRejected(15, first, mutual(ca.issueFor("m5", address("127.0.0.9"))));
+        assertRejected(16, first, mutual(ca.issueFor("m6", host("elsewhere.invalid"))));
     }
 
     @Test
     void callerAddressCheckCanBeSkipped() throws Exception {
-        Told skipping = new Told(ca.issue("m1"));
+        TlsSettings skipping = new TlsSettings(ca.issue("m1"));
         skipping.verifiesAddresses = false;
         URI first = member(11, skipping.config(), skipping.config());
 
-        assertHeard(12, first, mutual(ca.issueFor("m2", address("127.0.0.9"))));
-        assertHeard(13, first, mutual(ca.issueFor("m3", host("elsewhere.invalid"))));
+        assertAccepted(12, first, mutual(ca.issueFor("m2", address("127.0.0.9"))));
+        assertAccepted(13, first, mutual(ca.issueFor("m3", host("elsewhere.invalid"))));
     }
 
     @Test
     void aCommonNameThatIsNotAllowedIsRefused() throws Exception {
-        Told listening = new Told(ca.issue("m1"));
+        TlsSettings listening = new TlsSettings(ca.issue("m1"));
         listening.commonNames = List.of("m1", "m2");
         URI first = member(11, listening.config(), listening.config());
 
-        assertHeard(12, first, mutual(ca.issue("m2")));
-        assertNotHeard(13, first, mutual(ca.issue("stranger")));
+        assertAccepted(12, first, mutual(ca.issue("m2")));
+        assertRejected(13, first, mutual(ca.issue("stranger")));
     }
 
     @Test
     void aHostNameThatIsNotAllowedIsRefused() throws Exception {
-        Told listening = new Told(ca.issue("m1"));
+        TlsSettings listening = new TlsSettings(ca.issue("m1"));
         listening.hosts = List.of("m2.example");
         URI first = member(11, listening.config(), listening.config());
 
-        assertHeard(12, first, mutual(ca.issueFor("m", host("m2.example"), address("127.0.0.1"))));
-        assertNotHeard(13, first, mutual(ca.issueFor("m", host("m3.example"), address("127.0.0.1"))));
+        assertAccepted(12, first, mutual(ca.issueFor("m", host("m2.example"), address("127.0.0.1"))));
+        assertRejected(13, first, mutual(ca.issueFor("m", host("m3.example"), address("127.0.0.1"))));
     }
 
     @Test
@@ -253,35 +253,35 @@ class PeerTlsTest {
         TlsConfig mine = mutual(ca.issue("m1"));
         URI first = member(11, mine, mine);
         Issued foreign = new TestCa(directory, "others").issue("m2");
-        Told calling = new Told(foreign);
+        TlsSettings calling = new TlsSettings(foreign);
         calling.called = ca.issue("m2");
 
-        assertHeard(12, first, calling.config());
-        assertNotHeard(13, first, mutual(foreign));
+        assertAccepted(12, first, calling.config());
+        assertRejected(13, first, mutual(foreign));
     }
 
     @Test
     void aRevokedCertificateIsRefused() throws Exception {
         Issued revoked = ca.issue("m2");
-        Told listening = new Told(ca.issue("m1"));
+        TlsSettings listening = new TlsSettings(ca.issue("m1"));
         listening.revoked = directory.resolve("revoked.crl");
         ca.revoke(listening.revoked, revoked);
         URI first = member(11, listening.config(), listening.config());
 
-        assertNotHeard(12, first, mutual(revoked));
-        assertHeard(13, first, mutual(ca.issue("m3")));
+        assertRejected(12, first, mutual(revoked));
+        assertAccepted(13, first, mutual(ca.issue("m3")));
     }
 
     @Test
     void plainTextAndTlsDoNotMix() throws Exception {
         TlsConfig mine = mutual(ca.issue("m1"));
         URI secured = member(11, mine, mine);
-        assertHeard(12, secured, mine);
-        assertNotHeard(13, URI.create("http://127.0.0.1:" + secured.getPort()), mine);
+        assertAccepted(12, secured, mine);
+        assertRejected(13, URI.create("http://127.0.0.1:" + secured.getPort()), mine);
         networks.forEach(PeerNetwork::close);
         URI plain = member(11, null, mine);
-        assertHeard(14, plain, mine);
-        assertNotHeard(15, URI.create("https://127.0.0.1:" + plain.getPort()), mine);
+        assertAccepted(14, plain, mine);
+        assertRejected(15, URI.create("https://127.0.0.1:" + plain.getPort()), mine);
     }
 
     @Test
@@ -293,7 +293,7 @@ class PeerTlsTest {
         Path key = directory.resolve("used.key");
         Files.copy(foreign.certificate(), certificate);
         Files.copy(foreign.key(), key);
-        assertNotHeard(12, first, mutual(new Issued(certificate, key, foreign.serial())));
+        assertRejected(12, first, mutual(new Issued(certificate, key, foreign.serial())));
 
         Issued renewed = ca.issue("m2");
         Files.copy(renewed.certificate(), certificate, StandardCopyOption.REPLACE_EXISTING);
@@ -307,8 +307,8 @@ class PeerTlsTest {
         TlsConfig mine = selfSigned("fixtures");
         URI first = member(11, mine, mine);
 
-        assertHeard(12, first, selfSigned("others"));
+        assertAccepted(12, first, selfSigned("others"));
         // A member with a trusted CA rejects self-signed certificates.
-        assertNotHeard(13, first, mutual(ca.issue("m3")));
+        assertRejected(13, first, mutual(ca.issue("m3")));
     }
 }

@@ -76,8 +76,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Timeout(value = 12, unit = TimeUnit.MINUTES)
 class AbuseIT {
     private static final boolean FULL = System.getProperty("slow") != null;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final Duration RECOVERY = FULL ? Duration.ofSeconds(10) : PATIENCE;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration RECOVERY = FULL ? Duration.ofSeconds(10) : TIMEOUT;
     private static final int PROBES = FULL ? 200 : 20;
     private static final int IN_FLIGHT = 16;
     /** The heap of 1 GiB, as much again for buffers, and half of it for the engine and the JVM itself. */
@@ -157,7 +157,7 @@ class AbuseIT {
             // The member closes each connection after 10 s, so reopen them repeatedly for a minute.
             for (int round = 0; round < (FULL ? 6 : 1); round++) {
                 release();
-                say(times, hello);
+                send(times, hello);
                 awaitTimeouts();
             }
         });
@@ -176,11 +176,11 @@ class AbuseIT {
         byte[] frame = HostileBytes.unfinishedWebSocketFrame();
         meanwhile(200, "frames of WebSockets that stop after 8 MB", times -> {
             for (int i = 0; i < times; i++) {
-                Socket socket = say(HostileBytes.webSocketUpgrade());
+                Socket socket = send(HostileBytes.webSocketUpgrade());
                 assertThat(socket.getInputStream().readNBytes(12))
                         .asString(US_ASCII)
                         .endsWith("101");
-                say(socket, frame);
+                send(socket, frame);
             }
         });
         meanwhile(5_000, "answers of 700 KB that are not read", times -> {
@@ -209,20 +209,20 @@ class AbuseIT {
 
     private void frames() throws Exception {
         meanwhile(
-                1_000, "puts over gRPC that stop after 5 MB", times -> say(times / 2, HostileBytes.unfinishedPuts(2)));
-        meanwhile(100_000, "pings", times -> awaitClosed(say(HostileBytes.pings(times))));
+                1_000, "puts over gRPC that stop after 5 MB", times -> send(times / 2, HostileBytes.unfinishedPuts(2)));
+        meanwhile(100_000, "pings", times -> awaitClosed(send(HostileBytes.pings(times))));
         meanwhile(50, "MB of headers over HTTP/2", times -> {
             for (int i = 0; i < times; i++) {
-                awaitClosed(say(HostileBytes.continuations(1_000)));
+                awaitClosed(send(HostileBytes.continuations(1_000)));
             }
         });
-        meanwhile(1_000_000, "open calls on one connection", times -> say(HostileBytes.openCalls(times)));
+        meanwhile(1_000_000, "open calls on one connection", times -> send(HostileBytes.openCalls(times)));
         // A connection that has more than 20,000 of them is closed.
-        meanwhile(100_000, "calls that are reset", times -> say(5, HostileBytes.resets(times / 5)));
+        meanwhile(100_000, "calls that are reset", times -> send(5, HostileBytes.resets(times / 5)));
         meanwhile(
                 0,
                 "25,000 resets on one connection, which is closed",
-                none -> awaitClosed(say(HostileBytes.resets(25_000))));
+                none -> awaitClosed(send(HostileBytes.resets(25_000))));
     }
 
     private void requests() throws Exception {
@@ -367,7 +367,7 @@ class AbuseIT {
 
     private static StatusResponse status(Channel of) {
         return MaintenanceGrpc.newBlockingStub(of)
-                .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
     }
 
@@ -403,38 +403,38 @@ class AbuseIT {
         if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system)) {
             return connections;
         }
-        long most = system.getMaxFileDescriptorCount() / 2;
-        if (most >= connections) {
+        long limit = system.getMaxFileDescriptorCount() / 2;
+        if (limit >= connections) {
             return connections;
         }
         System.out.printf(
                 "%d connections instead of %d: a process may have %d file descriptors (ulimit -Hn)%n",
-                most, connections, system.getMaxFileDescriptorCount());
-        return (int) most;
+                limit, connections, system.getMaxFileDescriptorCount());
+        return (int) limit;
     }
 
     private void open(int connections, String beginning) throws IOException {
-        say(connections, beginning.getBytes(US_ASCII));
+        send(connections, beginning.getBytes(US_ASCII));
     }
 
-    private void say(int connections, byte[] bytes) throws IOException {
+    private void send(int connections, byte[] bytes) throws IOException {
         for (int i = 0; i < connections; i++) {
-            say(bytes);
+            send(bytes);
         }
     }
 
     /** Sends the bytes on a new connection and leaves it open. */
-    private Socket say(byte[] bytes) throws IOException {
+    private Socket send(byte[] bytes) throws IOException {
         String endpoint = member.endpoint();
         int colon = endpoint.lastIndexOf(':');
         Socket socket = new Socket(endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1)));
         sockets.add(socket);
-        socket.setSoTimeout((int) PATIENCE.toMillis());
-        say(socket, bytes);
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
+        send(socket, bytes);
         return socket;
     }
 
-    private static void say(Socket socket, byte[] bytes) {
+    private static void send(Socket socket, byte[] bytes) {
         try {
             socket.getOutputStream().write(bytes);
         } catch (IOException cutOff) {
@@ -490,7 +490,7 @@ class AbuseIT {
         List<Code> codes = new ArrayList<>();
         for (ListenableFuture<?> call : calls) {
             try {
-                call.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                call.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 codes.add(Code.OK);
             } catch (ExecutionException refused) {
                 codes.add(Status.fromThrowable(refused).getCode());
@@ -500,7 +500,7 @@ class AbuseIT {
     }
 
     private KVGrpc.KVFutureStub kv() {
-        return KVGrpc.newFutureStub(channel).withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newFutureStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private ListenableFuture<?> bomb() {
@@ -517,7 +517,7 @@ class AbuseIT {
             for (int i = from; i < from + 100; i++) {
                 txn.addSuccess(RequestOp.newBuilder().setRequestPut(put("r/" + i, 10)));
             }
-            kv().txn(txn.build()).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            kv().txn(txn.build()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
@@ -562,7 +562,7 @@ class AbuseIT {
         }
         // Each create response is queued after the events of all earlier watches.
         Eventually.await(
-                PATIENCE.multipliedBy(4),
+                TIMEOUT.multipliedBy(4),
                 () -> watches + " watches, there are " + created,
                 () -> created.get() == watches);
     }
@@ -585,7 +585,7 @@ class AbuseIT {
         call.sendMessage(WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)))
                 .build());
-        assertThat(created.get(PATIENCE.toSeconds(), TimeUnit.SECONDS).getCreated())
+        assertThat(created.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getCreated())
                 .isTrue();
     }
 

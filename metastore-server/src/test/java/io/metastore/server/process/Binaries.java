@@ -90,7 +90,7 @@ public final class Binaries {
         return "1".equals(setting("METASTORE_REQUIRE_FAULTS").orElse("0"));
     }
 
-    /** Skips the test with this reason unless the program is there; fails it where a skip is not allowed. */
+    /** Skips the test with this reason if the program is missing, or fails it if skipping is not allowed. */
     private static void need(boolean available, String reason) {
         need(available, reason, "METASTORE_REQUIRE_BINARIES");
     }

@@ -74,7 +74,7 @@ class ClusterIT {
 
     /** Restarts stopped members so that one failing test does not fail all later ones. */
     @AfterEach
-    void startWhoIsDown() {
+    void startStoppedMembers() {
         cluster.members().stream().filter(member -> !member.isAlive()).forEach(ProcessMember::start);
         cluster.members().stream().map(Channels::of).forEach(ManagedChannel::resetConnectBackoff);
     }
@@ -153,7 +153,7 @@ class ClusterIT {
         ProcessMember behind = otherThan(leader);
         behind.kill();
         leaveFarBehind(leader);
-        long agreed = header(leader).getRevision();
+        long committed = header(leader).getRevision();
 
         behind.start();
 
@@ -162,7 +162,7 @@ class ClusterIT {
                 .setKey(ByteString.copyFromUtf8("k"))
                 .setSerializable(true)
                 .build();
-        assertThat(kv(behind).range(asItIs).getHeader().getRevision()).isEqualTo(agreed);
+        assertThat(kv(behind).range(asItIs).getHeader().getRevision()).isEqualTo(committed);
     }
 
     @Test

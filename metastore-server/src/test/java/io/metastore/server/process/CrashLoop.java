@@ -85,7 +85,7 @@ final class CrashLoop {
             crash.prepare();
             underLoad(epoch == crashes ? leastCalls - calls.size() : 0);
             member.start();
-            List<Violation> violations = look();
+            List<Violation> violations = findViolations();
             if (!violations.isEmpty()) {
                 return violations;
             }
@@ -160,7 +160,7 @@ final class CrashLoop {
         channels.forEach(ManagedChannel::shutdownNow);
     }
 
-    /** The load itself takes this time; there is nothing else to wait for. */
+    /** Sleeps while the clients generate load. */
     private static void letThemWork(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         Eventually.holds(time, () -> System.nanoTime() - end > 0);
@@ -169,7 +169,7 @@ final class CrashLoop {
     /** Compacts only revisions already in the event log, because compaction erases them. */
     private void compact(ManagedChannel channel) {
         if (log.lastRevision() > Math.max(1, compacted)) {
-            // The response does not matter: look() finds out whether the compaction happened.
+            // The response does not matter: findViolations() checks whether the compaction happened.
             long to = compacted + 1 + (long) (random.nextDouble() * (log.lastRevision() - compacted));
             KVGrpc.newFutureStub(channel)
                     .compact(CompactionRequest.newBuilder()
@@ -190,7 +190,7 @@ final class CrashLoop {
     }
 
     /** Appends the new events to the event log and compares the member's state with it. */
-    private List<Violation> look() {
+    private List<Violation> findViolations() {
         ManagedChannel channel = member.channel();
         try {
             long revision = KVGrpc.newBlockingStub(channel)

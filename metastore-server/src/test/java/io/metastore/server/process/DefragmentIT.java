@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a member while a failpoint blocks its defragmentation just before the files are rewritten. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class DefragmentIT {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Test
     void putsHashesAndSnapshotsAreServedDuringDefragmentation(@TempDir Path directory) throws Exception {
@@ -37,13 +37,13 @@ class DefragmentIT {
             try {
                 Future<?> defragmented =
                         MaintenanceGrpc.newFutureStub(channel).defragment(DefragmentRequest.getDefaultInstance());
-                Eventually.await(PATIENCE, () -> "it has begun", trap::isReached);
+                Eventually.await(TIMEOUT, () -> "it has begun", trap::isReached);
 
                 assertServes(channel);
 
                 assertThat(defragmented).isNotDone();
                 trap.disarm();
-                assertThat(defragmented).succeedsWithin(PATIENCE);
+                assertThat(defragmented).succeedsWithin(TIMEOUT);
             } finally {
                 channel.shutdownNow();
             }
@@ -52,14 +52,14 @@ class DefragmentIT {
 
     private static void assertServes(ManagedChannel channel) {
         long revision = KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(PATIENCE)
+                .withDeadlineAfter(TIMEOUT)
                 .put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))
                         .build())
                 .getHeader()
                 .getRevision();
         MaintenanceGrpc.MaintenanceBlockingStub maintenance =
-                MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE);
+                MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT);
         assertThat(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHashRevision())
                 .isEqualTo(revision);
         assertThat(maintenance.snapshot(SnapshotRequest.getDefaultInstance()))

@@ -54,7 +54,7 @@ class DiskFullIT {
     /** A member checks for member list changes once per second. */
     private static final Duration LIST_IS_SEEN = Duration.ofSeconds(3);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
     void exitsWhenLogRunsOutOfSpaceAndRestartsOnceSpaceIsFreed(@TempDir Path directory) throws IOException {
@@ -68,13 +68,13 @@ class DiskFullIT {
             }
 
             disk.fill(0);
-            Eventually.await(PATIENCE, () -> "puts are refused", () -> isRefused(channel));
+            Eventually.await(TIMEOUT, () -> "puts are refused", () -> isRefused(channel));
             int deleted = 0;
             while (member.isAlive() && deleted < WRITES && delete(channel, "k" + deleted)) {
                 deleted++;
             }
 
-            assertThat(member.endsWithin(PATIENCE)).as("it ends").isTrue();
+            assertThat(member.endsWithin(TIMEOUT)).as("it ends").isTrue();
             assertThat(member.exitCode()).isEqualTo(EXIT_FATAL);
             assertThat(member.logOfThisStart())
                     .contains("No space left on device")
@@ -135,7 +135,7 @@ class DiskFullIT {
             // Leave enough space to complete the writes that start before the member notices.
             disk.fill(NEARLY_FULL_BYTES);
             Eventually.await(
-                    PATIENCE,
+                    TIMEOUT,
                     () -> "puts are refused; the log of m1 ends:%n%s".formatted(full.logTail()),
                     () -> isRefused(channel));
             disk.fill(0);
@@ -165,7 +165,7 @@ class DiskFullIT {
 
     private static void lead(ProcessMember next, ProcessCluster cluster) {
         Eventually.await(
-                PATIENCE,
+                TIMEOUT,
                 () -> "%s leads; m1 ends:%n%s"
                         .formatted(next.memberName(), cluster.member(0).logTail()),
                 () -> {

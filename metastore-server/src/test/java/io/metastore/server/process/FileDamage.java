@@ -16,7 +16,7 @@ import java.util.Random;
 record FileDamage(Part part, Path file, String what) {
 
     private static final int SECTOR_BYTES = 512;
-    private static final int MOST_DRAWS = 100;
+    private static final int MAX_DRAWS = 100;
 
     /** Groups of files, each chosen with equal probability regardless of size. */
     enum Part {
@@ -61,7 +61,7 @@ record FileDamage(Part part, Path file, String what) {
         if (files.isEmpty()) {
             throw new AssertionError("no file of %s among %s".formatted(part, FileTrees.files(data)));
         }
-        for (int draw = 0; draw < MOST_DRAWS; draw++) {
+        for (int draw = 0; draw < MAX_DRAWS; draw++) {
             Path file = any(files, random);
             Kind kind = any(List.of(Kind.values()), random);
             Optional<String> what = change(kind, data.resolve(file), earlier.resolve(file), random);

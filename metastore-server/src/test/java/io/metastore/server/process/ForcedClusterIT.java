@@ -68,12 +68,13 @@ class ForcedClusterIT {
             cluster.members().forEach(ProcessMember::kill);
             survivor.runBy(program.withFlags("--force-new-cluster")).start();
             try (ProcessMember added = new ProcessMember(program, directory.resolve("new")).named("new")) {
-                ask(survivor, channel -> ClusterGrpc.newBlockingStub(channel)
+                call(survivor, channel -> ClusterGrpc.newBlockingStub(channel)
                         .memberAdd(MemberAddRequest.newBuilder()
                                 .addPeerURLs(added.peerUrl())
                                 .build()));
-                String founders = "%s=%s,new=%s".formatted(survivor.memberName(), survivor.peerUrl(), added.peerUrl());
-                added.inCluster(founders, "existing").start();
+                String initialCluster =
+                        "%s=%s,new=%s".formatted(survivor.memberName(), survivor.peerUrl(), added.peerUrl());
+                added.inCluster(initialCluster, "existing").start();
 
                 put(added, "b");
 
@@ -97,7 +98,7 @@ class ForcedClusterIT {
     }
 
     private static void put(ProcessMember member, String key) {
-        ask(member, channel -> KVGrpc.newBlockingStub(channel)
+        call(member, channel -> KVGrpc.newBlockingStub(channel)
                 .put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
                         .build()));
@@ -105,7 +106,7 @@ class ForcedClusterIT {
 
     private static long keys(ProcessMember member, boolean serializable) {
         ByteString all = ByteString.copyFrom(new byte[1]);
-        return ask(member, channel -> KVGrpc.newBlockingStub(channel)
+        return call(member, channel -> KVGrpc.newBlockingStub(channel)
                 .range(RangeRequest.newBuilder()
                         .setKey(all)
                         .setRangeEnd(all)
@@ -116,12 +117,12 @@ class ForcedClusterIT {
     }
 
     private static List<Member> members(ProcessMember member) {
-        return ask(member, channel -> ClusterGrpc.newBlockingStub(channel)
+        return call(member, channel -> ClusterGrpc.newBlockingStub(channel)
                 .memberList(MemberListRequest.getDefaultInstance())
                 .getMembersList());
     }
 
-    private static <T> T ask(ProcessMember member, Function<ManagedChannel, T> question) {
+    private static <T> T call(ProcessMember member, Function<ManagedChannel, T> question) {
         ManagedChannel channel = member.channel();
         try {
             return question.apply(channel);

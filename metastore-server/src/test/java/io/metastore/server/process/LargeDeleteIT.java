@@ -37,7 +37,7 @@ class LargeDeleteIT {
     private static final ByteString VALUE = ByteString.copyFrom(new byte[100]);
     private static final ByteString START = ByteString.copyFromUtf8("k/");
     private static final ByteString END = ByteString.copyFromUtf8("k0");
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -50,14 +50,14 @@ class LargeDeleteIT {
             fill(channel);
             assertThat(count(channel)).isEqualTo(KEYS);
             deleteAll(channel);
-            Eventually.await(PATIENCE, () -> "all are deleted\n" + member.logTail(), () -> count(channel) == 0);
+            Eventually.await(TIMEOUT, () -> "all are deleted\n" + member.logTail(), () -> count(channel) == 0);
             channel.shutdownNow();
 
             member.kill();
             member.start();
             ManagedChannel again = member.channel();
             assertThat(count(again)).isZero();
-            put(again, 0).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            put(again, 0).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             assertThat(count(again)).isEqualTo(PUTS_PER_TXN);
             again.shutdownNow();
         }
@@ -68,11 +68,11 @@ class LargeDeleteIT {
         for (int txn = 0; txn < TXNS; txn++) {
             inFlight.add(put(channel, txn));
             if (inFlight.size() == 32) {
-                Futures.allAsList(inFlight).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+                Futures.allAsList(inFlight).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 inFlight.clear();
             }
         }
-        Futures.allAsList(inFlight).get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        Futures.allAsList(inFlight).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     private static ListenableFuture<TxnResponse> put(ManagedChannel channel, int txn) {
@@ -91,7 +91,7 @@ class LargeDeleteIT {
         DeleteRangeRequest all =
                 DeleteRangeRequest.newBuilder().setKey(START).setRangeEnd(END).build();
         return KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .deleteRange(all)
                 .getDeleted();
     }
@@ -109,7 +109,7 @@ class LargeDeleteIT {
     private static long count(ManagedChannel channel) {
         return KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
-                .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .range(RangeRequest.newBuilder()
                         .setKey(START)
                         .setRangeEnd(END)

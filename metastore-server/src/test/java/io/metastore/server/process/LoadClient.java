@@ -88,7 +88,7 @@ public final class LoadClient implements Runnable {
         stopped = true;
     }
 
-    /** To be read when the thread has ended. */
+    /** Call this only after the client's thread has exited. */
     public List<Call> calls() {
         return calls;
     }

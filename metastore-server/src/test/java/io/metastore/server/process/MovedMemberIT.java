@@ -29,9 +29,9 @@ class MovedMemberIT {
                     () -> staying.log().indexOf("Connection refused", beforeOutage) > 0
                             && staying.log().contains("lost leader"));
             try (ProcessMember moved = new ProcessMember(old.program(), old.dataDir())) {
-                String founders =
+                String initialCluster =
                         staying.memberName() + "=" + staying.peerUrl() + "," + old.memberName() + "=" + old.peerUrl();
-                moved.named(old.memberName()).inCluster(founders, "new").start();
+                moved.named(old.memberName()).inCluster(initialCluster, "new").start();
 
                 String outage = staying.log().substring(beforeOutage);
                 assertThat(outage.lines()

@@ -2,7 +2,7 @@ package io.metastore.server.process;
 
 import org.junit.jupiter.api.Tag;
 
-/** etcd survives power cuts, too: otherwise the harness asks for too much. */
+/** Runs the power cuts against etcd, to prove that the harness requires no more than etcd guarantees. */
 @Tag("slow")
 class PowerCutReferenceIT extends PowerCutContract {
 

@@ -21,7 +21,7 @@ final class Probe implements AutoCloseable {
     /** A distinctive value that tests can search for. */
     static final String VALUE = "the-marked-value".repeat(6);
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ManagedChannel channel;
     private final KVGrpc.KVBlockingStub kv;
@@ -61,10 +61,10 @@ final class Probe implements AutoCloseable {
         nanos.add(System.nanoTime() - start);
     }
 
-    /** Returns when it has made so many further calls. */
+    /** Waits until the probe has made the given number of additional calls. */
     Probe awaitMore(int calls) {
         int wanted = nanos.size() + calls;
-        Eventually.await(PATIENCE, () -> wanted + " calls, there are " + nanos.size(), () -> nanos.size() >= wanted);
+        Eventually.await(TIMEOUT, () -> wanted + " calls, there are " + nanos.size(), () -> nanos.size() >= wanted);
         return this;
     }
 
@@ -81,7 +81,7 @@ final class Probe implements AutoCloseable {
     @Override
     public void close() {
         stopped = true;
-        Uninterruptibles.joinUninterruptibly(thread, PATIENCE);
+        Uninterruptibles.joinUninterruptibly(thread, TIMEOUT);
         channel.shutdownNow();
     }
 

@@ -79,8 +79,8 @@ public final class ProcessMember implements AutoCloseable {
         return this;
     }
 
-    ProcessMember inCluster(String founders, String state) {
-        this.initialCluster = founders;
+    ProcessMember inCluster(String initialMembers, String state) {
+        this.initialCluster = initialMembers;
         this.clusterState = state;
         return this;
     }
@@ -91,19 +91,19 @@ public final class ProcessMember implements AutoCloseable {
         return this;
     }
 
-    /** Serves clients by TLS; the program's flags say with which certificates. */
+    /** Serves clients over TLS, with the certificates in the program's flags. */
     public ProcessMember secured() {
         scheme = "https";
         return this;
     }
 
-    /** Serves clients at its port by TLS as well; the program's flags say with which certificates. */
+    /** Serves both TLS and plaintext on the client port, with the certificates in the program's flags. */
     ProcessMember securedToo() {
         servesBoth = true;
         return this;
     }
 
-    /** Speaks TLS with other members; the program's flags say with which certificates. */
+    /** Uses peer TLS, with the certificates in the program's flags. */
     ProcessMember securedForPeers() {
         this.peerScheme = "https";
         this.initialCluster = name + "=" + peerUrl();
@@ -374,10 +374,10 @@ public final class ProcessMember implements AutoCloseable {
             return "";
         }
         try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "r")) {
-            byte[] said = new byte[(int) Math.max(0, file.length() - offset)];
+            byte[] logBytes = new byte[(int) Math.max(0, file.length() - offset)];
             file.seek(offset);
-            file.readFully(said);
-            return new String(said, StandardCharsets.UTF_8);
+            file.readFully(logBytes);
+            return new String(logBytes, StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -27,9 +27,9 @@ public record Program(String name, List<String> command, Map<String, String> env
     }
 
     /** Returns this program with a file descriptor limit. */
-    Program withFileDescriptors(int most) {
+    Program withFileDescriptors(int limit) {
         List<String> limited =
-                new ArrayList<>(List.of("sh", "-c", "ulimit -n %d && exec \"$0\" \"$@\"".formatted(most)));
+                new ArrayList<>(List.of("sh", "-c", "ulimit -n %d && exec \"$0\" \"$@\"".formatted(limit)));
         limited.addAll(command);
         return new Program(name, limited, environment);
     }

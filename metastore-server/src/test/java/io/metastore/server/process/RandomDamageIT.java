@@ -153,11 +153,11 @@ class RandomDamageIT {
         }
     }
 
-    private static Outcome endOf(ProcessMember member, Outcome told) {
+    private static Outcome endOf(ProcessMember member, Outcome reported) {
         if (member.isAlive()) {
             member.kill();
         }
-        return EXIT_CODES.contains(member.exitCode()) && !lastWords(member).isEmpty() ? told : Outcome.WRONG;
+        return EXIT_CODES.contains(member.exitCode()) && !lastWords(member).isEmpty() ? reported : Outcome.WRONG;
     }
 
     /** Returns the last log line that reports a problem. */

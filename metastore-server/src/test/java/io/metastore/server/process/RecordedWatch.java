@@ -93,7 +93,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         return List.copyOf(arrivals);
     }
 
-    /** Waits until everything up to the revision has come, which a progress response proves. */
+    /** Waits until a progress notification confirms that all events up to the revision have arrived. */
     public void awaitRevision(long revision, Duration bound) {
         if (!reaches(revision, bound)) {
             throw new AssertionError(

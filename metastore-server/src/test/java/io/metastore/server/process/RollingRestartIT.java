@@ -125,18 +125,18 @@ class RollingRestartIT {
         ManagedChannel channel = member.channel();
         try {
             KVGrpc.KVFutureStub stub = KVGrpc.newFutureStub(channel).withWaitForReady();
-            Deque<ListenableFuture<?>> underWay = new ArrayDeque<>();
+            Deque<ListenableFuture<?>> inFlight = new ArrayDeque<>();
             for (int from = 0; from < KEYS; from += PUTS_PER_TXN) {
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 for (int i = from; i < Math.min(KEYS, from + PUTS_PER_TXN); i++) {
                     txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i, 0)));
                 }
-                underWay.add(stub.txn(txn.build()));
-                if (underWay.size() == TXNS_IN_FLIGHT) {
-                    underWay.remove().get();
+                inFlight.add(stub.txn(txn.build()));
+                if (inFlight.size() == TXNS_IN_FLIGHT) {
+                    inFlight.remove().get();
                 }
             }
-            for (ListenableFuture<?> txn : underWay) {
+            for (ListenableFuture<?> txn : inFlight) {
                 txn.get();
             }
         } finally {
@@ -235,11 +235,11 @@ class RollingRestartIT {
             assertThat(seen).as(key(key)).isGreaterThanOrEqualTo(least);
         }
 
-        private <T> T call(Function<KVGrpc.KVBlockingStub, T> asked) {
+        private <T> T call(Function<KVGrpc.KVBlockingStub, T> request) {
             long limit = System.nanoTime() + BOUND.toNanos();
             while (true) {
                 try {
-                    T answer = asked.apply(KVGrpc.newBlockingStub(channels.get(member))
+                    T answer = request.apply(KVGrpc.newBlockingStub(channels.get(member))
                             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS));
                     answered.incrementAndGet();
                     return answer;

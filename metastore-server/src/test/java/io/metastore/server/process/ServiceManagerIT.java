@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("compat")
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ServiceManagerIT {
-    private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> notifications = new LinkedBlockingQueue<>();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
 
     @TempDir
@@ -43,14 +43,14 @@ class ServiceManagerIT {
     void notifiesFileSystemSocket() throws Exception {
         Path socket = directory.resolve("notify");
 
-        tells(socket.toString(), socket.toString());
+        assertNotifies(socket.toString(), socket.toString());
     }
 
     @Test
     void notifiesAbstractSocket() throws Exception {
         String name = "metastore-" + UUID.randomUUID();
 
-        tells("\0" + name, "@" + name);
+        assertNotifies("\0" + name, "@" + name);
     }
 
     @Test
@@ -61,14 +61,14 @@ class ServiceManagerIT {
         }
     }
 
-    private void tells(String bound, String named) throws InterruptedException {
+    private void assertNotifies(String bound, String named) throws InterruptedException {
         Channel listener = new Bootstrap()
                 .group(loop)
                 .channel(EpollDomainDatagramChannel.class)
                 .handler(new SimpleChannelInboundHandler<DomainDatagramPacket>() {
                     @Override
                     protected void channelRead0(ChannelHandlerContext context, DomainDatagramPacket packet) {
-                        told.add(packet.content().toString(UTF_8));
+                        notifications.add(packet.content().toString(UTF_8));
                     }
                 })
                 .bind(new DomainSocketAddress(bound))
@@ -76,12 +76,12 @@ class ServiceManagerIT {
                 .channel();
         Program program = Binaries.metastore().withEnvironment("NOTIFY_SOCKET", named);
         try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start()) {
-            assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo("READY=1");
+            assertThat(notifications.poll(20, TimeUnit.SECONDS)).isEqualTo("READY=1");
 
             member.stop();
 
-            assertThat(told.poll(20, TimeUnit.SECONDS)).isEqualTo("STOPPING=1");
-            assertThat(told).isEmpty();
+            assertThat(notifications.poll(20, TimeUnit.SECONDS)).isEqualTo("STOPPING=1");
+            assertThat(notifications).isEmpty();
         }
         listener.close().sync();
     }

@@ -1,6 +1,6 @@
 /**
- * Tests that run the packaged server as a process of its own and are unkind to it: kills, power cuts, damaged files. Also
- * the fixtures for that, which {@code compat} shares.
+ * Tests that run the packaged server as a separate process and inject faults: kills, power cuts and corrupt files.
+ * The {@code compat} tests share these fixtures.
  */
 @NullMarked
 package io.metastore.server.process;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(20)
 class CommandProposalTest {
-    private final List<Throwable> told = new ArrayList<>();
+    private final List<Throwable> reported = new ArrayList<>();
     private final LongAdder failures = new LongAdder();
 
     private CommandProposal proposalOf(Executor origin) {
@@ -33,7 +33,7 @@ class CommandProposalTest {
 
                     @Override
                     public void failed(Throwable why) {
-                        told.add(why);
+                        reported.add(why);
                     }
                 }),
                 LoopContext.shared(origin),
@@ -50,10 +50,10 @@ class CommandProposalTest {
 
         proposal.failOnOrigin(EtcdError.TIMEOUT.exception());
         proposal.failOnOrigin(EtcdError.STOPPED.exception());
-        assertThat(told).isEmpty();
+        assertThat(reported).isEmpty();
         queued.forEach(Runnable::run);
 
-        assertThat(told).hasSize(1);
+        assertThat(reported).hasSize(1);
         assertThat(proposal.isSettled()).isTrue();
         assertThat(failures.sum()).isOne();
     }
@@ -66,7 +66,7 @@ class CommandProposalTest {
 
         proposal.failOnOrigin(EtcdError.STOPPED.exception());
 
-        assertThat(told).isEmpty();
+        assertThat(reported).isEmpty();
         assertThat(proposal.isSettled()).isTrue();
     }
 }

@@ -53,7 +53,7 @@ class ProposerTest {
                 (what, cause) -> {});
     }
 
-    /** Nobody leads, so no other member is called. */
+    /** Creates a proposer without a leader, which therefore calls no peer. */
     private Proposer proposer(RaftNode raft) {
         return new Proposer(
                 raft,

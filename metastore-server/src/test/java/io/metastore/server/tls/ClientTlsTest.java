@@ -375,7 +375,7 @@ class ClientTlsTest {
     @CsvSource({"rw-------, 0", "rw-r-----, 1", "rw----r--, 1"})
     void keyReadableByOthersIsUsedWithAWarning(String mode, int warnings) throws Exception {
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
-        assertThat(toldAtStart(SecretFiles.class, Map.of()))
+        assertThat(loggedAtStart(SecretFiles.class, Map.of()))
                 .filteredOn(line -> line.endsWith("file=%s mode=%s".formatted(key, mode)))
                 .hasSize(warnings);
         assertThat(put(ca, null)).isEqualTo(Status.Code.OK);
@@ -383,28 +383,28 @@ class ClientTlsTest {
 
     @ParameterizedTest
     @CsvSource({"false, 1", "true, 0"})
-    void allowedNamesWithoutClientCertAuthLogAWarning(boolean asked, int warnings) throws Exception {
+    void allowedNamesWithoutClientCertAuthLogAWarning(boolean certAuth, int warnings) throws Exception {
         Map<Flag, String> options = Map.of(
                 Flag.CLIENT_CERT_ALLOWED_CN,
                 "alice",
                 Flag.TRUSTED_CA_FILE,
-                asked ? ca.certificate().toString() : "");
-        assertThat(toldAtStart(ServerTls.class, options))
+                certAuth ? ca.certificate().toString() : "");
+        assertThat(loggedAtStart(ServerTls.class, options))
                 .filteredOn(line -> line.contains("lists have no effect") && line.endsWith(certificate.toString()))
                 .hasSize(warnings);
     }
 
-    private List<String> toldAtStart(Class<?> by, Map<Flag, String> options) throws Exception {
+    private List<String> loggedAtStart(Class<?> by, Map<Flag, String> options) throws Exception {
         Logger logger = (Logger) LoggerFactory.getLogger(by);
-        ListAppender<ILoggingEvent> told = new ListAppender<>();
-        told.start();
-        logger.addAppender(told);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        logger.addAppender(logged);
         try {
             start(options);
         } finally {
-            logger.detachAppender(told);
+            logger.detachAppender(logged);
         }
-        return told.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        return logged.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
     }
 
     @Test

@@ -20,8 +20,8 @@ class ConnectionBuffersTest {
     }
 
     /** Requests a buffer as gRPC does, and returns its size. */
-    private int sizeOf(int askedBytes) {
-        ByteBuf buffer = connection.alloc().buffer(askedBytes, askedBytes);
+    private int sizeOf(int requestedBytes) {
+        ByteBuf buffer = connection.alloc().buffer(requestedBytes, requestedBytes);
         try {
             return buffer.maxCapacity();
         } finally {

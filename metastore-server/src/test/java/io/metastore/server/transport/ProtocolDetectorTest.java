@@ -188,18 +188,18 @@ class ProtocolDetectorTest {
     private static void exchange(EmbeddedChannel client, EmbeddedChannel server) {
         boolean talking = true;
         while (talking) {
-            talking = tell(client, server);
-            talking |= tell(server, client);
+            talking = transfer(client, server);
+            talking |= transfer(server, client);
         }
     }
 
-    private static boolean tell(EmbeddedChannel from, EmbeddedChannel to) {
-        boolean told = false;
+    private static boolean transfer(EmbeddedChannel from, EmbeddedChannel to) {
+        boolean transferred = false;
         for (ByteBuf next = from.readOutbound(); next != null; next = from.readOutbound()) {
             to.writeInbound(next);
-            told = true;
+            transferred = true;
         }
-        return told;
+        return transferred;
     }
 
     /** Revocation, for example, is checked after the handshake, when the first request may already have arrived. */

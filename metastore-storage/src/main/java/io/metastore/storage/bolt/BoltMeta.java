@@ -9,7 +9,7 @@ import java.util.Locale;
  */
 record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, long txid) {
     private static final int LEAST_PAGE_BYTES = 512;
-    private static final int MOST_PAGE_BYTES = 64 << 10;
+    private static final int MAX_PAGE_BYTES = 64 << 10;
 
     /**
      * Parses a meta page. Error messages match bbolt's (bbolt: errors/errors.go), which operators know.
@@ -38,7 +38,7 @@ record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, lon
         if (in.getLong() != BoltFormat.fnv(page, BoltFormat.HEADER_BYTES, BoltFormat.CHECKED_META_BYTES)) {
             throw new BoltException("checksum error");
         }
-        if (pageBytes < LEAST_PAGE_BYTES || pageBytes > MOST_PAGE_BYTES || Integer.bitCount(pageBytes) != 1) {
+        if (pageBytes < LEAST_PAGE_BYTES || pageBytes > MAX_PAGE_BYTES || Integer.bitCount(pageBytes) != 1) {
             throw new BoltException(String.format(Locale.ROOT, "invalid database: pages of %d bytes", pageBytes));
         }
         return new BoltMeta(pageBytes, rootPage, freelistPage, pages, txid);

@@ -14,7 +14,7 @@ public record BoltSize(long bytes, int longestKey) {
     /** Keeps padding below 1%. bbolt splits a leaf into small pages when it first modifies it. */
     private static final long LEAST_LEAF_BYTES = 512 << 10;
     /** Below {@link BoltFormat#COUNT_FOLLOWS}, so that one branch page can reference all leaves. */
-    private static final long MOST_LEAVES = 50_000;
+    private static final long MAX_LEAVES = 50_000;
 
     private static final long SPARE_BYTES = BoltFormat.PAGE_BYTES + BoltFormat.HEADER_BYTES;
 
@@ -36,7 +36,7 @@ public record BoltSize(long bytes, int longestKey) {
 
     /** The minimum size of every leaf but the last. */
     long leafBytes() {
-        return Math.max(LEAST_LEAF_BYTES, bytes / MOST_LEAVES);
+        return Math.max(LEAST_LEAF_BYTES, bytes / MAX_LEAVES);
     }
 
     /** The number of pages up to the end of a non-final leaf that ends at this byte offset of the entries. */

@@ -10,7 +10,7 @@ import java.util.Deque;
  * buffer.
  */
 final class PageOutput {
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final ByteBuffer ZEROS =
             ByteBuffer.allocate(BoltFormat.PAGE_BYTES).asReadOnlyBuffer();
 
@@ -50,12 +50,12 @@ final class PageOutput {
                 .putInt(0);
         meta.putLong(rootPage).putLong(0).putLong(freelistPage).putLong(pages).putLong(txid);
         meta.putLong(BoltFormat.fnv(bytes, 0, BoltFormat.CHECKED_META_BYTES));
-        page(BoltFormat.META, 0, 1, meta.flip(), NOTHING);
+        page(BoltFormat.META, 0, 1, meta.flip(), EMPTY);
     }
 
     /** Queues an empty freelist. No page is free, because spare pages are overflow pages of used ones. */
     void emptyFreelist() {
-        page(BoltFormat.FREELIST, 0, 1, NOTHING, NOTHING);
+        page(BoltFormat.FREELIST, 0, 1, EMPTY, EMPTY);
     }
 
     long nextId() {

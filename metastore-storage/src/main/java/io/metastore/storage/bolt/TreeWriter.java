@@ -6,7 +6,7 @@ package io.metastore.storage.bolt;
  * BoltSize} says.
  */
 final class TreeWriter implements AutoCloseable {
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     private final PageOutput output;
     private final BoltSize size;
@@ -64,7 +64,7 @@ final class TreeWriter implements AutoCloseable {
     }
 
     private void name(long leafPage) {
-        root.add(leafPage, leaf.firstKey(), NOTHING, 0, 0);
+        root.add(leafPage, leaf.firstKey(), EMPTY, 0, 0);
     }
 
     private long write(OpenPage page, long end) {

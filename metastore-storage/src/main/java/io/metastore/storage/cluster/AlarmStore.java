@@ -17,7 +17,7 @@ import java.util.TreeSet;
  * from the next command on. Readers see them once the batch is written to the engine.
  */
 public final class AlarmStore {
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     /** One alarm of one member. The type is numeric, because this release may not know it. */
     private record Alarm(int type, long memberId) {
@@ -98,7 +98,7 @@ public final class AlarmStore {
     public void activate(EngineBatch batch, long memberId, int type) {
         Alarm alarm = new Alarm(type, memberId);
         if (alarms.add(alarm)) {
-            batch.put(Bucket.ALARM, alarm.encode(), NOTHING);
+            batch.put(Bucket.ALARM, alarm.encode(), EMPTY);
             changed = true;
         }
     }

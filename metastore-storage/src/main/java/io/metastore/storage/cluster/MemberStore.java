@@ -111,7 +111,7 @@ public final class MemberStore {
     }
 
     /** In etcd's order (version/manager.go, DowngradeValidate). */
-    private static Optional<EtcdError> refusal(String clusterVersion, String underWay, ClusterVersion target) {
+    private static Optional<EtcdError> refusal(String clusterVersion, String currentTarget, ClusterVersion target) {
         Optional<ClusterVersion> current = ClusterVersion.parse(clusterVersion);
         if (current.isEmpty()) {
             return Optional.of(EtcdError.CLUSTER_VERSION_UNAVAILABLE);
@@ -119,7 +119,7 @@ public final class MemberStore {
         if (!current.get().mayGoBackTo(target)) {
             return Optional.of(EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
         }
-        return underWay.isEmpty() ? Optional.empty() : Optional.of(EtcdError.DOWNGRADE_IN_PROCESS);
+        return currentTarget.isEmpty() ? Optional.empty() : Optional.of(EtcdError.DOWNGRADE_IN_PROCESS);
     }
 
     /**

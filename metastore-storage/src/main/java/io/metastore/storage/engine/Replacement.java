@@ -61,7 +61,7 @@ final class Replacement {
         }
     }
 
-    /** Undoes or completes what a crash interrupted. */
+    /** Rolls back or completes a replacement that a crash interrupted. */
     static void finish(Path directory) {
         Replacement replacement = new Replacement(directory);
         try {

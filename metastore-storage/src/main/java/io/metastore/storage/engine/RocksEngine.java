@@ -32,7 +32,7 @@ public final class RocksEngine implements KvEngine {
     /** For table metadata, the manifest and writes in flight. */
     private static final long FLUSH_MARGIN_BYTES = 2 << 20;
 
-    private static final Duration PATIENCE_WITH_USERS = Duration.ofSeconds(30);
+    private static final Duration HANDLE_RELEASE_TIMEOUT = Duration.ofSeconds(30);
 
     private final Path directory;
     private final EngineConfig config;
@@ -216,7 +216,7 @@ public final class RocksEngine implements KvEngine {
     public void restore(Path checkpoint) {
         cancelCompactions();
         Replacement replacement = Replacement.prepare(directory, checkpoint);
-        if (!guard.exclude(PATIENCE_WITH_USERS)) {
+        if (!guard.exclude(HANDLE_RELEASE_TIMEOUT)) {
             throw new EngineException(
                     String.format(Locale.ROOT, "restore: %d readers of the state did not finish", guard.users()));
         }
@@ -298,7 +298,7 @@ public final class RocksEngine implements KvEngine {
             // If the guard has no users, a restore may be closing the database right now.
             database.compactions.setCanceled(true);
         }
-        if (!guard.awaitNoUsers(PATIENCE_WITH_USERS)) {
+        if (!guard.awaitNoUsers(HANDLE_RELEASE_TIMEOUT)) {
             // Leaking is better than freeing memory that someone is reading.
             throw new EngineException(
                     String.format(Locale.ROOT, "close: %d readers of the state did not finish", guard.users()));

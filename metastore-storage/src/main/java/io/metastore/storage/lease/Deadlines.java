@@ -85,9 +85,9 @@ final class Deadlines<T> {
      */
     List<Timer<T>> pollDue(long now, int max) {
         List<Timer<T>> due = new ArrayList<>();
-        int looks = max + MAX_MOVES;
+        int checksLeft = max + MAX_MOVES;
         for (Node<T> first = heap.peek(); first != null && first.at <= now; first = heap.peek()) {
-            if (due.size() == max || looks-- == 0) {
+            if (due.size() == max || checksLeft-- == 0) {
                 break;
             }
             heap.poll();

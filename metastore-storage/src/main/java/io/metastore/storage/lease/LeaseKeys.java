@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the static methods.
  */
 final class LeaseKeys {
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
     private static final int PAGE_KEYS = 1024;
     private static final int PAGE_BYTES = 256 << 10;
 
@@ -37,7 +37,7 @@ final class LeaseKeys {
     }
 
     void attach(EngineBatch batch, long leaseId, Key key) {
-        batch.put(Bucket.LEASE_KEY, row(leaseId, key), NOTHING);
+        batch.put(Bucket.LEASE_KEY, row(leaseId, key), EMPTY);
         changesOf(leaseId).put(key, true);
     }
 
@@ -93,12 +93,12 @@ final class LeaseKeys {
     /**
      * See {@link Lessor#pageOf}.
      */
-    static List<Key> page(EngineReader engine, long leaseId, @Nullable Key after, int mostKeys, long enoughBytes) {
+    static List<Key> page(EngineReader engine, long leaseId, @Nullable Key after, int maxKeys, long enoughBytes) {
         byte[] from = after == null ? idBytes(leaseId) : row(leaseId, after.successor());
         List<Key> keys = new ArrayList<>();
         long bytes = 0;
         try (Cursor cursor = engine.cursor(Bucket.LEASE_KEY, from, endOf(leaseId))) {
-            while (keys.size() < mostKeys && bytes < enoughBytes && cursor.next()) {
+            while (keys.size() < maxKeys && bytes < enoughBytes && cursor.next()) {
                 Key key = keyOf(cursor);
                 keys.add(key);
                 bytes += key.length();
@@ -108,11 +108,11 @@ final class LeaseKeys {
     }
 
     /** See {@link Lessor#sizeOf}. */
-    static RangeSize size(EngineReader engine, long leaseId, long mostKeys) {
+    static RangeSize size(EngineReader engine, long leaseId, long maxKeys) {
         long keys = 0;
         long bytes = 0;
         try (Cursor cursor = engine.cursor(Bucket.LEASE_KEY, idBytes(leaseId), endOf(leaseId))) {
-            while (keys < mostKeys && cursor.next()) {
+            while (keys < maxKeys && cursor.next()) {
                 keys++;
                 bytes += cursor.key().length - Long.BYTES;
             }

@@ -55,8 +55,8 @@ public final class Compactor implements AutoCloseable {
     /**
      * Replaces the observer.
      */
-    public void observe(CompactionObserver told) {
-        observer = told;
+    public void observe(CompactionObserver newObserver) {
+        observer = newObserver;
     }
 
     /** Starts the thread. Without it nothing is erased. */
@@ -104,8 +104,8 @@ public final class Compactor implements AutoCloseable {
         close(CLOSE_MILLIS);
     }
 
-    /** @param patienceMillis how long to wait for the thread to exit; must be positive */
-    void close(long patienceMillis) {
+    /** @param timeoutMillis how long to wait for the thread to exit; must be positive */
+    void close(long timeoutMillis) {
         Thread running;
         lock.lock();
         try {
@@ -117,9 +117,9 @@ public final class Compactor implements AutoCloseable {
         }
         if (running != null && running != Thread.currentThread()) {
             try {
-                running.join(patienceMillis);
+                running.join(timeoutMillis);
                 if (running.isAlive()) {
-                    LOG.warn("compaction did not stop within {} ms", patienceMillis);
+                    LOG.warn("compaction did not stop within {} ms", timeoutMillis);
                 }
             } catch (InterruptedException interrupted) {
                 Thread.currentThread().interrupt();
@@ -155,14 +155,14 @@ public final class Compactor implements AutoCloseable {
 
     /** Runs all pending jobs on the calling thread, for callers that do not start the compaction thread. */
     void runAll() {
-        tellFinished();
+        reportFinished();
         while (runOne(peek())) {}
     }
 
     private void work() {
         try {
             while (awaitWork()) {
-                tellFinished();
+                reportFinished();
                 runOne(peek());
             }
         } catch (RuntimeException | Error failure) {
@@ -286,11 +286,11 @@ public final class Compactor implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        tellFinished();
+        reportFinished();
     }
 
     /** Completes the futures of finished compactions, outside the lock. */
-    private void tellFinished() {
+    private void reportFinished() {
         List<CompletableFuture<Void>> futures;
         lock.lock();
         try {

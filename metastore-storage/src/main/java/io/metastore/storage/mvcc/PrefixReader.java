@@ -67,7 +67,7 @@ public final class PrefixReader {
             boolean edge = levels[block] < 0;
             boolean inTime = nanoTime.getAsLong() - since < MAX_TIME.toNanos();
             if (edge || (inTime && chosen.get(block))) {
-                look(txn, blocks, block, range, tally);
+                scanBlock(txn, blocks, block, range, tally);
                 continue;
             }
             if (levels[block] < query.depth()) {
@@ -86,7 +86,7 @@ public final class PrefixReader {
         for (int block = 0; block < levels.length; block++) {
             Key start = blocks.start(block);
             Key end = blocks.end(block);
-            if (start.compareTo(range.start()) < 0 || isBehind(end, range.end())) {
+            if (start.compareTo(range.start()) < 0 || sortsAfter(end, range.end())) {
                 levels[block] = -1;
             } else if (end != null) {
                 int common = commonBytes(start.bytes(), end.bytes());
@@ -100,7 +100,7 @@ public final class PrefixReader {
     }
 
     /** Whether {@code end} sorts after {@code that}. Null sorts after every key. */
-    private static boolean isBehind(@Nullable Key end, @Nullable Key that) {
+    private static boolean sortsAfter(@Nullable Key end, @Nullable Key that) {
         return that != null && (end == null || end.compareTo(that) > 0);
     }
 
@@ -129,9 +129,9 @@ public final class PrefixReader {
         BitSet chosen = new BitSet(levels.length);
         int mixedSeen = 0;
         int wholeSeen = 0;
-        boolean behindBoundary = false;
+        boolean afterBoundary = false;
         for (int block = 0; block < levels.length; block++) {
-            behindBoundary |= levels[block] < query.depth();
+            afterBoundary |= levels[block] < query.depth();
             if (levels[block] < 0 || blocks.count(block) == 0) {
                 continue;
             }
@@ -139,20 +139,20 @@ public final class PrefixReader {
                 chosen.set(block, mixedSeen++ % everyMixed == 0);
             } else {
                 // Also scan the first block after a boundary, which adds at most one block per boundary.
-                chosen.set(block, wholeSeen++ % everyWhole == 0 || (allMixed && behindBoundary));
-                behindBoundary = false;
+                chosen.set(block, wholeSeen++ % everyWhole == 0 || (allMixed && afterBoundary));
+                afterBoundary = false;
             }
         }
         return chosen;
     }
 
-    private static int stride(int blocks, int atMost) {
-        return Math.max(1, (blocks + atMost - 1) / atMost);
+    private static int stride(int blocks, int limit) {
+        return Math.max(1, (blocks + limit - 1) / limit);
     }
 
-    private static void look(ReadTxn txn, BlockCopy blocks, int block, KeyRange range, PrefixTally tally) {
+    private static void scanBlock(ReadTxn txn, BlockCopy blocks, int block, KeyRange range, PrefixTally tally) {
         Key start = blocks.start(block).compareTo(range.start()) < 0 ? range.start() : blocks.start(block);
-        Key end = isBehind(blocks.end(block), range.end()) ? range.end() : blocks.end(block);
+        Key end = sortsAfter(blocks.end(block), range.end()) ? range.end() : blocks.end(block);
         try (CurrentKeys.Scan scan = txn.keys().scan(new KeyRange(start, end), false)) {
             while (scan.next()) {
                 txn.checkSettled();

@@ -21,20 +21,20 @@ final class MemberChanges {
         this.members = members;
     }
 
-    Outcome found(List<Member> founders) {
+    Outcome found(List<Member> initialMembers) {
         if (members.membersNow().isEmpty()) {
-            founders.forEach(founder -> members.put(keys.batch(), founder));
+            initialMembers.forEach(initial -> members.put(keys.batch(), initial));
         }
         return done();
     }
 
-    Outcome publish(Member said) {
-        if (members.wasRemovedNow(said.id())) {
+    Outcome publish(Member attributes) {
+        if (members.wasRemovedNow(attributes.id())) {
             return new Outcome.Rejected(EtcdError.MEMBER_NOT_FOUND);
         }
-        Member published = members.findNow(said.id())
-                .map(known -> known.started(said.name(), said.clientUrls()))
-                .orElse(said);
+        Member published = members.findNow(attributes.id())
+                .map(known -> known.started(attributes.name(), attributes.clientUrls()))
+                .orElse(attributes);
         members.put(keys.batch(), published);
         return done();
     }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Work proceeds in rounds. Each watcher that was waiting when a round began gets one slice of history, bounded in
  * bytes. The round first tries to read each watched range by key, which skips the changes of other keys. The remaining
- * watchers share scans of the full history, oldest cursor first. Events go to the watcher's lane, which moves the cursor
- * and requests another slice if needed.
+ * watchers share scans of the full history, oldest cursor first. Events go
+ * to the watcher's event loop (its {@link Lane}), which moves the cursor and requests another slice if needed.
  */
 final class CatchUp {
     private static final int MAX_SLICE_REVISIONS = 1_000;
@@ -80,7 +80,7 @@ final class CatchUp {
 
     private boolean step() {
         if (inFlightBytes.get() > MAX_IN_FLIGHT_BYTES) {
-            return false; // a lane that takes its slice schedules again
+            return false; // catch-up resumes when a lane consumes a slice
         }
         serveOneSlice();
         if (!surveys.isEmpty() && surveys.getFirst().step(history, maxReplyBytes)) {
@@ -120,7 +120,7 @@ final class CatchUp {
             }
             serve(slice, requests, found);
         } catch (CompactedException compacted) {
-            tellCompacted(compacted.compactRevision());
+            notifyCompacted(compacted.compactRevision());
         }
     }
 
@@ -183,7 +183,7 @@ final class CatchUp {
         return taken;
     }
 
-    /** Returns the later half to the round, which reads the slice again for them. */
+    /** Requeues the second half of the requests, which a later scan in this round serves. */
     private void giveBackHalf(List<Request> requests) {
         List<Request> later = requests.subList(requests.size() / 2, requests.size());
         for (int i = later.size() - 1; i >= 0; i--) {
@@ -192,7 +192,7 @@ final class CatchUp {
         later.clear();
     }
 
-    private void tellCompacted(long compactRevision) {
+    private void notifyCompacted(long compactRevision) {
         Map<Lane, List<Delivery>> deliveries = new HashMap<>();
         for (Request request : takeBelow(compactRevision)) {
             deliveries
@@ -243,7 +243,7 @@ final class CatchUp {
         });
     }
 
-    /** Matches events to requests. Returns null if there are too many matches, which a few requests never have. */
+    /** Matches events to requests. Returns null above the match limit; a few requests never exceed it. */
     private @Nullable Map<Wanted, List<WatchEvent>> find(Slice slice, List<Request> requests) {
         Map<Wanted, List<WatchEvent>> found = new HashMap<>();
         WatcherIndex<Wanted> index = new WatcherIndex<>();
@@ -253,10 +253,10 @@ final class CatchUp {
                 index.add(wanted.interest().range(), wanted);
             }
         }
-        long most = Math.max(MAX_MATCHES, MATCHES_PER_EVENT * slice.events().size());
+        long limit = Math.max(MAX_MATCHES, MATCHES_PER_EVENT * slice.events().size());
         matches = 0;
         for (WatchEvent event : slice.events()) {
-            if (matches > most) {
+            if (matches > limit) {
                 return null;
             }
             Change change = event.change();
@@ -270,7 +270,7 @@ final class CatchUp {
         return found;
     }
 
-    /** Some whole revisions of history. */
+    /** The events of consecutive, complete revisions. */
     private record Slice(List<WatchEvent> events, long next) {}
 
     /** Returns null if the first revision is too large for a slice. */

@@ -15,7 +15,7 @@ final class Outbox {
     /**
      * Reading requests pauses when this many control responses are pending.
      */
-    private static final int MAX_ANSWERS = 1_000;
+    private static final int MAX_QUEUED_RESPONSES = 1_000;
 
     /** An empty outbox takes a smaller block even if the hub is full. */
     private static final int SMALL_BLOCK_BYTES = 16 << 10;
@@ -25,7 +25,7 @@ final class Outbox {
     private final HeldBytes held;
     private final ArrayDeque<WatchReply> replies = new ArrayDeque<>();
     private long bytes;
-    private int answers;
+    private int queuedResponses;
 
     Outbox(WatchConfig config, HeldBytes held) {
         this.maxBytes = config.maxStreamBytes();
@@ -69,7 +69,7 @@ final class Outbox {
     void answer(WatchReply reply) {
         replies.addLast(reply);
         bytes += REPLY_BYTES;
-        answers++;
+        queuedResponses++;
     }
 
     @Nullable
@@ -82,7 +82,7 @@ final class Outbox {
         EventBlock block = reply.block();
         Watcher watcher = reply.watcher();
         if (block == null || watcher == null) {
-            answers--;
+            queuedResponses--;
             return reply;
         }
         watcher.addPendingBytes(-block.bytes());
@@ -113,7 +113,7 @@ final class Outbox {
     }
 
     boolean acceptsAnswers() {
-        return answers < MAX_ANSWERS;
+        return queuedResponses < MAX_QUEUED_RESPONSES;
     }
 
     /**

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class AuthStoreTest {
     private final KvEngine engine = new MemoryEngine();
     private final AuthStore store = new AuthStore(engine);
-    private final List<String> told = new ArrayList<>();
+    private final List<String> notifications = new ArrayList<>();
 
     /** Each case has the setup, a bar, the rejected change and the expected error. */
     @ParameterizedTest(name = "{0}: {1}")
@@ -200,17 +200,17 @@ class AuthStoreTest {
         store.addListener(new AuthListener() {
             @Override
             public void loggedIn(String user, String token, long index) {
-                told.add("in " + user + " " + token + " " + index);
+                notifications.add("in " + user + " " + token + " " + index);
             }
 
             @Override
             public void loggedOut(String user) {
-                told.add("out " + user);
+                notifications.add("out " + user);
             }
 
             @Override
             public void allLoggedOut() {
-                told.add("all out");
+                notifications.add("all out");
             }
         });
 
@@ -222,7 +222,7 @@ class AuthStoreTest {
         play("user password u x; role add r; user grant u r; user delete u; disable");
         store.reload();
 
-        assertThat(told).containsExactly("in u t 5", "out u", "out u", "all out", "all out");
+        assertThat(notifications).containsExactly("in u t 5", "out u", "out u", "all out", "all out");
     }
 
     @ParameterizedTest(name = "{0} at {1}: {2}")

@@ -43,7 +43,7 @@ class KeySetTest {
         "a-k k, a-k, true",
         "a-c, '', false",
         "'', a, false",
-        // Nothing is in these ranges, but etcd asks for their start all the same.
+        // These ranges are empty, but etcd still checks the permission for their start key.
         "m-p, n-a, true",
         "m-p, a-a, false",
         "a-c, b-b, true",
@@ -63,13 +63,13 @@ class KeySetTest {
 
     /** Compares the set with a key-by-key check of the unmerged intervals. */
     @Property(tries = 2000)
-    void agreesWithTheIntervalsOneByOne(@ForAll("ranges") List<KeyRange> ranges, @ForAll("range") KeyRange asked) {
+    void agreesWithTheIntervalsOneByOne(@ForAll("ranges") List<KeyRange> ranges, @ForAll("range") KeyRange requested) {
         KeySet set = new KeySet(ranges);
-        boolean expected = !asked.isEmpty()
-                && keysOf(asked).stream().allMatch(key -> ranges.stream().anyMatch(range -> range.contains(key)))
-                && (asked.end() != null || ranges.stream().anyMatch(range -> range.end() == null));
-        if (!asked.isEmpty()) {
-            assertThat(set.contains(asked)).isEqualTo(expected);
+        boolean expected = !requested.isEmpty()
+                && keysOf(requested).stream().allMatch(key -> ranges.stream().anyMatch(range -> range.contains(key)))
+                && (requested.end() != null || ranges.stream().anyMatch(range -> range.end() == null));
+        if (!requested.isEmpty()) {
+            assertThat(set.contains(requested)).isEqualTo(expected);
         }
     }
 

@@ -76,7 +76,7 @@ class BoltRoundTripTest {
         SortedMap<String, SortedMap<byte[], byte[]>> buckets = new TreeMap<>();
         buckets.put("key", thousandEntries());
         for (long more : new long[] {1, 5000, 1_000_000, 30_000_000}) {
-            byte[] file = BoltFixture.write(List.of(saidToHave(more)));
+            byte[] file = BoltFixture.write(List.of(bucketWithSizeOffBy(more)));
 
             assertThat(BoltFixture.read(file)).isEqualTo(BoltFixture.lines(buckets));
         }
@@ -86,13 +86,13 @@ class BoltRoundTripTest {
     @Timeout(60)
     void bucketLargerThanDeclaredFails() {
         for (long less : new long[] {-20_000, -500_000, -1_000_000}) {
-            assertThatThrownBy(() -> BoltFixture.write(List.of(saidToHave(less))))
+            assertThatThrownBy(() -> BoltFixture.write(List.of(bucketWithSizeOffBy(less))))
                     .isInstanceOf(BoltSizeException.class);
         }
     }
 
     /** A bucket of a thousand 1 kB entries whose declared size is off by {@code more} bytes. */
-    private static BoltBucket saidToHave(long more) {
+    private static BoltBucket bucketWithSizeOffBy(long more) {
         SortedMap<byte[], byte[]> table = thousandEntries();
         BoltSize size = BoltSize.of(() -> new BoltFixture.Table(table));
         return new BoltBucket(

@@ -93,8 +93,8 @@ class RocksEngineTest extends EngineContractTest {
         damageTables();
 
         engine = open(dir.resolve("state"));
-        List<EngineException> told = new ArrayList<>();
-        engine.onDamage(told::add);
+        List<EngineException> reported = new ArrayList<>();
+        engine.onDamage(reported::add);
         for (int again = 0; again < 2; again++) {
             assertThatThrownBy(() -> {
                         for (int i = 0; i < 1000; i++) {
@@ -104,7 +104,7 @@ class RocksEngineTest extends EngineContractTest {
                     .isInstanceOf(EngineException.class);
             assertThatThrownBy(() -> keys(engine.cursor(Bucket.KV, null, null))).isInstanceOf(EngineException.class);
         }
-        assertThat(told)
+        assertThat(reported)
                 .singleElement()
                 .extracting(Throwable::getMessage)
                 .asString()
@@ -134,14 +134,14 @@ class RocksEngineTest extends EngineContractTest {
         engine.close();
         damageTables();
         engine = open(dir.resolve("state"));
-        List<EngineException> told = new ArrayList<>();
-        engine.onDamage(told::add);
+        List<EngineException> reported = new ArrayList<>();
+        engine.onDamage(reported::add);
 
         try (EngineSnapshot snapshot = engine.snapshot()) {
             assertThatThrownBy(() -> keys(snapshot.cursor(Bucket.KV, null, null)))
                     .isInstanceOf(EngineException.class);
         }
-        assertThat(told).hasSize(1);
+        assertThat(reported).hasSize(1);
     }
 
     @Test

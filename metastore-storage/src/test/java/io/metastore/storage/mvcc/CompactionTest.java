@@ -65,7 +65,7 @@ class CompactionTest {
     }
 
     @Test
-    void manyErasedRecordsLeaveTheFilesWithoutFurtherWrites(@TempDir Path directory) throws InterruptedException {
+    void largeCompactionFreesDiskSpaceWithoutFurtherWrites(@TempDir Path directory) throws InterruptedException {
         try (KvEngine rocks = RocksEngine.open(directory.resolve("state"), EngineConfig.DEFAULT)) {
             store = new StoreFixture(rocks, MvccConfig.DEFAULT);
             for (int i = 0; i < 30_000; i++) {
@@ -78,7 +78,7 @@ class CompactionTest {
             store.erase();
 
             while (rocks.bytesUsed() > filled / 10) {
-                Thread.sleep(10); // the class's timeout fails it
+                Thread.sleep(10); // bounded by the class's @Timeout
             }
             store.reopen();
             assertThat(store.get("b", 0).getCount()).isOne();
@@ -191,7 +191,7 @@ class CompactionTest {
     }
 
     @Test
-    void leavesNoTombstoneWhereTheNextCompactionCameBeforeTheRestart() {
+    void restartWithTwoUnfinishedCompactionsLeavesNoTombstone() {
         store.apply(txn -> {
             for (int i = 0; i < 5; i++) {
                 txn.put(Key.of("k" + i), ByteString.EMPTY, 0);
@@ -212,7 +212,7 @@ class CompactionTest {
     }
 
     @Test
-    void theCurrentRevisionSurvivesTheErasingOfEverything() {
+    void currentRevisionSurvivesCompactionOfAllRecords() {
         store.put("a", "1");
         store.delete("a");
         store.put("b", "1");
@@ -225,7 +225,7 @@ class CompactionTest {
     }
 
     @Test
-    void theThreadErasesAndStops() throws Exception {
+    void backgroundCompactorDeletesRecordsAndStops() throws Exception {
         store.mvcc.compactor().start();
         for (int i = 0; i < 50; i++) {
             store.put("a", "" + i);
@@ -261,14 +261,14 @@ class CompactionTest {
         store.put("a", "2");
         store.compact(3);
         CompletableFuture<Void> erased = store.mvcc.compactor().erased(3);
-        CompletableFuture<Thread> toldBy = erased.thenApply(done -> Thread.currentThread());
+        CompletableFuture<Thread> completingThread = erased.thenApply(done -> Thread.currentThread());
         assertThat(erased).isNotDone();
 
         store.mvcc.restore(checkpoint);
         store.mvcc.compactor().start();
 
         // A callback on the restoring thread would block the whole store.
-        assertThat(toldBy.get(30, TimeUnit.SECONDS).getName()).isEqualTo("compact");
+        assertThat(completingThread.get(30, TimeUnit.SECONDS).getName()).isEqualTo("compact");
         store.mvcc.close();
     }
 

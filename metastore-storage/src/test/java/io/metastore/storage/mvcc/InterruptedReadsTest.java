@@ -52,7 +52,7 @@ class InterruptedReadsTest {
         /** The step budget of all roles together, because nested steps can far outnumber top-level ones. */
         private int stepsLeft = 1000;
 
-        /** As the writer sees it. */
+        /** The expected keys and values, including uncommitted writes. */
         private final NavigableMap<String, String> model = new TreeMap<>();
         /** The expected keyspace at each revision, recorded before that revision is published. */
         private final List<NavigableMap<String, String>> states = new ArrayList<>();

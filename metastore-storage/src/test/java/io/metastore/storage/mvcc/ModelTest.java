@@ -356,10 +356,10 @@ class ModelTest {
             RangeResponse.Builder merged = RangeResponse.newBuilder();
             Key next = query.range().start();
             while (next != null) {
-                int most = 1 + random.nextInt(manyKeys ? 600 : 3);
-                RangePage page = store.mvcc.page(query, next, most, 1 + random.nextInt(manyKeys ? 400_000 : 400));
+                int limit = 1 + random.nextInt(manyKeys ? 600 : 3);
+                RangePage page = store.mvcc.page(query, next, limit, 1 + random.nextInt(manyKeys ? 400_000 : 400));
                 RangeResponse part = StoreFixture.parse(new RangeResult(0, page.body(), 0, 0, false));
-                assertThat(part.getKvsCount()).isEqualTo(page.kvs()).isLessThanOrEqualTo(most);
+                assertThat(part.getKvsCount()).isEqualTo(page.kvs()).isLessThanOrEqualTo(limit);
                 RangeRequest.Builder same = request.toBuilder().setKey(ByteString.copyFrom(next.bytes()));
                 if (page.next() != null) {
                     same.setRangeEnd(ByteString.copyFrom(page.next().bytes()));

@@ -39,7 +39,7 @@ class PrefixReaderTest {
         int depth = 1 + random.nextInt(4);
         PrefixReport report = reader(4096).read(query(below, depth, 10_000));
 
-        assertThat(asTold(report)).isEqualTo(scanned(below, depth));
+        assertThat(asReported(report)).isEqualTo(scanned(below, depth));
         assertThat(report.missing()).isZero();
         assertThat(report.prefixes()).allMatch(Prefix::bytesExact);
     }
@@ -59,13 +59,13 @@ class PrefixReaderTest {
 
         assertThat(report.total().keys()).isEqualTo(store.mvcc.liveKeys());
         assertThat(report.keysRead()).isLessThan(store.mvcc.liveKeys());
-        Map<String, Prefix> told = report.prefixes().stream()
+        Map<String, Prefix> reported = report.prefixes().stream()
                 .collect(Collectors.toMap(p -> p.name().toString(), p -> p));
         Map<String, String> exact = scanned("", 3);
         exact.remove(""); // the total is reported separately
         exact.forEach((name, keysAndBytes) -> {
             long keys = Long.parseLong(keysAndBytes.substring(0, keysAndBytes.indexOf(' ')));
-            long known = told.containsKey(name) ? told.get(name).keys() : 0;
+            long known = reported.containsKey(name) ? reported.get(name).keys() : 0;
             assertThat(known).as(name).isBetween(keys - report.missing(), keys);
         });
     }
@@ -181,13 +181,13 @@ class PrefixReaderTest {
                 .toList();
     }
 
-    private static Map<String, String> asTold(PrefixReport report) {
-        Map<String, String> told = new TreeMap<>();
-        report.prefixes().forEach(p -> told.put(p.name().toString(), p.keys() + " " + p.bytes()));
-        told.put(
+    private static Map<String, String> asReported(PrefixReport report) {
+        Map<String, String> reported = new TreeMap<>();
+        report.prefixes().forEach(p -> reported.put(p.name().toString(), p.keys() + " " + p.bytes()));
+        reported.put(
                 report.total().name().toString(),
                 report.total().keys() + " " + report.total().bytes());
-        return told;
+        return reported;
     }
 
     /** Computes the expected totals with a naive full scan. */
@@ -204,9 +204,9 @@ class PrefixReaderTest {
             }
             return true;
         }));
-        Map<String, String> told = new TreeMap<>();
-        sums.forEach((name, sum) -> told.put(name, sum[0] + " " + sum[1]));
-        return told;
+        Map<String, String> reported = new TreeMap<>();
+        sums.forEach((name, sum) -> reported.put(name, sum[0] + " " + sum[1]));
+        return reported;
     }
 
     private static void add(Map<String, long[]> sums, String name, Head head) {

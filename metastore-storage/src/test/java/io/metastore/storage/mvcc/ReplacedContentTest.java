@@ -77,7 +77,7 @@ class ReplacedContentTest {
         Future<T> result = reader.submit(read);
         try {
             result.get(200, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException | ExecutionException | InterruptedException looked) {
+        } catch (TimeoutException | ExecutionException | InterruptedException readFailure) {
             // The caller checks the result later.
         }
         return result;

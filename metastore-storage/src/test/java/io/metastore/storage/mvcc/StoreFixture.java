@@ -41,7 +41,7 @@ final class StoreFixture {
         mvcc = MvccStore.open(engine, CONFIG);
     }
 
-    /** One command in a batch of its own. */
+    /** Applies one command in its own batch. */
     List<Change> apply(Consumer<WriteTxn> command) {
         WriteTxn txn = mvcc.writer();
         txn.begin();

@@ -310,7 +310,7 @@ class BackupRestoreTest {
     /** A restore creates a new cluster, so no other test reads the members back. */
     @Test
     void membersAreWrittenInEtcdsFormat() throws Exception {
-        List<String> told = new ArrayList<>();
+        List<String> reported = new ArrayList<>();
         try (Machine original = new Machine()) {
             original.applied(new Command.FoundCluster(List.of(
                     new Member(10, "stays", List.of("http://a"), List.of(), false),
@@ -328,7 +328,7 @@ class BackupRestoreTest {
                     @Override
                     public void entry(byte[] key, byte[] value) {
                         if (bucket.startsWith("members")) {
-                            told.add(String.format(
+                            reported.add(String.format(
                                     Locale.ROOT,
                                     "%s %s %s",
                                     bucket,
@@ -339,7 +339,7 @@ class BackupRestoreTest {
                 });
             }
         }
-        assertThat(told)
+        assertThat(reported)
                 .containsExactly(
                         "members a {\"id\":10,\"peerURLs\":[\"http://a\"],\"name\":\"stays\"}",
                         "members_removed b removed");

@@ -67,7 +67,7 @@ class CommandAccessTest {
         "w2 lease=2, true",
         "w2 lease=3, true",
         "w2 lease=1, false",
-        // Permission comes before the lease is found missing.
+        // The permission check precedes the lease lookup.
         "z lease=9, false",
     })
     void putNeedsPermissionOnItsKeyAndItsLeasesKeys(String put, boolean allowed) {

@@ -164,27 +164,27 @@ class LeaseCommandsTest {
 
     @Test
     void listenersReceivePublishedChangesInOrder() {
-        List<String> heard = new ArrayList<>();
+        List<String> notifications = new ArrayList<>();
         machine.applied(Commands.grant(9, 9));
         machine.state.leases().addListener(new LeaseListener() {
             @Override
             public void granted(Lease lease) {
-                heard.add("granted " + lease.id());
+                notifications.add("granted " + lease.id());
             }
 
             @Override
             public void checkpointed(Lease lease) {
-                heard.add("checkpointed " + lease.id() + " " + lease.remainingSeconds());
+                notifications.add("checkpointed " + lease.id() + " " + lease.remainingSeconds());
             }
 
             @Override
             public void revoked(long id) {
-                heard.add("revoked " + id);
+                notifications.add("revoked " + id);
             }
 
             @Override
             public void reset(Collection<Lease> leases) {
-                heard.add("reset " + leases.size());
+                notifications.add("reset " + leases.size());
             }
         });
         StateMachine state = machine.state;
@@ -192,10 +192,10 @@ class LeaseCommandsTest {
         state.apply(Commands.revoke(1), Machine.INDEX, Machine.TERM);
         state.apply(Commands.grant(1, 60), Machine.INDEX, Machine.TERM);
         state.apply(Commands.checkpoint(1, 5), Machine.INDEX, Machine.TERM);
-        assertThat(heard).containsExactly("reset 1");
+        assertThat(notifications).containsExactly("reset 1");
         state.commit(machine.index() + 1, Machine.TERM);
 
-        assertThat(heard).containsExactly("reset 1", "granted 1", "revoked 1", "granted 1", "checkpointed 1 5");
+        assertThat(notifications).containsExactly("reset 1", "granted 1", "revoked 1", "granted 1", "checkpointed 1 5");
         assertThat(state.leases().find(1)).contains(new Lease(1, 60, 5));
     }
 

@@ -207,7 +207,7 @@ final class Replica implements AutoCloseable {
                 assertThat(change.revision().sub()).isEqualTo(sofar.size());
                 sofar.add(text(change));
             }
-            byRevision.forEach((main, told) -> remember(events, main, told));
+            byRevision.forEach((main, delivered) -> remember(events, main, delivered));
         }
 
         @Override

@@ -67,7 +67,7 @@ class TxnTest {
                 "value(zzz)=         | false",
                 "value(zzz)!=1       | false",
                 "value(zzz)<1        | false",
-                // For every key of a range; an empty one is like a key that isn't there.
+                // A compare must hold for every key in its range. An empty range acts as a missing key.
                 "version([a,c))>0    | true",
                 "version([a,c))>1    | false",
                 "mod(>=a)>2          | true",
@@ -89,11 +89,11 @@ class TxnTest {
     @ParameterizedTest
     @CsvSource({
         // target, relation (by number), holds for a, holds for a key that isn't there
-        "9, 0, true, true", // a target nobody knows compares as equal
+        "9, 0, true, true", // an unknown target compares as equal
         "9, 3, false, false",
         "9, 1, false, false",
-        "0, 9, true, true", // a relation nobody knows holds
-        "3, 9, true, false", // but a value that isn't there never compares
+        "0, 9, true, true", // an unknown operator succeeds
+        "3, 9, true, false", // but not on the value of a missing key
     })
     void unknownCompareEnumsBehaveAsInEtcd(int target, int relation, boolean forKey, boolean forNone) {
         assertThat(holds(compare("a", target, relation))).isEqualTo(forKey);
@@ -120,13 +120,13 @@ class TxnTest {
 
     private boolean holds(Compare.Builder compare) {
         TxnRequest request = TxnRequest.newBuilder().addCompare(compare).build();
-        boolean asCommand = bodySaysSucceeded(machine.applied(new Command.Txn(request)));
-        assertThat(bodySaysSucceeded(ReadOnlyTxn.evaluate(request, machine.state.store())))
+        boolean asCommand = succeededInBody(machine.applied(new Command.Txn(request)));
+        assertThat(succeededInBody(ReadOnlyTxn.evaluate(request, machine.state.store())))
                 .isEqualTo(asCommand);
         return asCommand;
     }
 
-    private static boolean bodySaysSucceeded(Outcome.Applied applied) {
+    private static boolean succeededInBody(Outcome.Applied applied) {
         return applied.body().size() > 0;
     }
 

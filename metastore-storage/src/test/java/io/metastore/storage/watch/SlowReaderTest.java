@@ -29,16 +29,16 @@ class SlowReaderTest {
     void stalledReaderUsesBoundedMemoryAndLosesNoEvents() {
         FakeClient slow = store.client().stopsReading();
         slow.create(everything());
-        long most = 0;
+        long peak = 0;
         for (int i = 0; i < WRITES; i++) {
             store.writeBatch("put key" + i % 10 + " " + "v".repeat(100));
             if (i % 50 == 0) {
                 store.settle();
             }
-            most = Math.max(most, slow.stream().pendingBytes());
+            peak = Math.max(peak, slow.stream().pendingBytes());
         }
         store.settle();
-        assertThat(most).isGreaterThan(32 << 10).isLessThan(256 << 10);
+        assertThat(peak).isGreaterThan(32 << 10).isLessThan(256 << 10);
         assertThat(store.hub.slowWatchers()).isEqualTo(1);
 
         slow.reads(Long.MAX_VALUE);
@@ -142,8 +142,8 @@ class SlowReaderTest {
         slow.reads(Long.MAX_VALUE);
         store.settle();
 
-        List<String> told = lines(slow.received());
-        assertThat(told.get(told.size() - 1)).isEqualTo("0 h 0 canceled compact_revision 1900");
+        List<String> delivered = lines(slow.received());
+        assertThat(delivered.get(delivered.size() - 1)).isEqualTo("0 h 0 canceled compact_revision 1900");
         assertThat(slow.eventsOf(0).size()).isBetween(30, 100);
     }
 
@@ -184,7 +184,7 @@ class SlowReaderTest {
         assertThat(store.history.readings()).isEqualTo(2);
     }
 
-    /** With {@link #MANY_WRITES} these are more than a million matches. */
+    /** Creates enough watches for {@link #MANY_WRITES} to produce over a million matches. */
     private void watchInManyWays() {
         FakeClient slow = store.client();
         for (int i = 0; i < 1_100; i++) {

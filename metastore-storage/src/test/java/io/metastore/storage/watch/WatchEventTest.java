@@ -27,13 +27,13 @@ class WatchEventTest {
     @Test
     void largePreviousValueIsReleasedAfterDelivery() {
         WatchEvent large = deletionOf("v".repeat(100_000));
-        WeakReference<byte[]> told = new WeakReference<>(large.encoded(true, history));
+        WeakReference<byte[]> encoding = new WeakReference<>(large.encoded(true, history));
 
-        for (int i = 0; i < 100 && told.get() != null; i++) {
+        for (int i = 0; i < 100 && encoding.get() != null; i++) {
             System.gc();
         }
 
-        assertThat(told.get()).isNull();
+        assertThat(encoding.get()).isNull();
         assertThat(large.encoded(true, history)).hasSizeGreaterThan(100_000);
     }
 }

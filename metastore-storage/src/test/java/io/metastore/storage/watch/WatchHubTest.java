@@ -608,9 +608,9 @@ class WatchHubTest {
         store.settle();
         client.reads(Long.MAX_VALUE);
 
-        List<String> told = news();
-        assertThat(told).hasSize(1_000 + 1_001 + 1);
-        assertThat(told.get(told.size() - 1)).endsWith(" h 3");
+        List<String> delivered = news();
+        assertThat(delivered).hasSize(1_000 + 1_001 + 1);
+        assertThat(delivered.get(delivered.size() - 1)).endsWith(" h 3");
     }
 
     @Test

@@ -4,7 +4,7 @@ import io.metastore.bench.client.EtcdClient;
 import io.metastore.bench.client.http2.ClientEventLoop;
 import java.util.function.Supplier;
 
-/** A client whose serial context is an event loop. */
+/** A client that runs its tasks and callbacks on one event loop. */
 abstract class EventLoopClient implements EtcdClient {
     final ClientEventLoop loop;
 

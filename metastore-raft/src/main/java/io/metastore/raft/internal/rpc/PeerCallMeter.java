@@ -43,7 +43,7 @@ public final class PeerCallMeter {
         if (pace.sending(term, nanoTime.getAsLong(), intervalNanos)) {
             observer.heartbeatLate(member);
         }
-        return new Told(callback) {
+        return new MeteredCallback(callback) {
             @Override
             void ended(@Nullable Object result, @Nullable Throwable failure) {
                 if (failure == null) {
@@ -56,10 +56,10 @@ public final class PeerCallMeter {
     private InvokeCallback snapshot(long member, InvokeCallback callback) {
         long start = nanoTime.getAsLong();
         observer.snapshotSending(member);
-        return new Told(callback) {
+        return new MeteredCallback(callback) {
             @Override
             void ended(@Nullable Object result, @Nullable Throwable failure) {
-                boolean success = result instanceof InstallSnapshotResponse answer && answer.getSuccess();
+                boolean success = result instanceof InstallSnapshotResponse response && response.getSuccess();
                 observer.snapshotSent(member, success, nanoTime.getAsLong() - start);
             }
         };
@@ -68,29 +68,29 @@ public final class PeerCallMeter {
     /** The heartbeat timing of one follower. Guarded by its own monitor. */
     private static final class Pace {
         private long term;
-        private boolean answered;
-        private long answeredNanos;
+        private boolean responded;
+        private long responseNanos;
 
         synchronized boolean sending(long itsTerm, long now, long intervalNanos) {
-            boolean late = answered && term == itsTerm && now - answeredNanos > 2 * intervalNanos;
+            boolean late = responded && term == itsTerm && now - responseNanos > 2 * intervalNanos;
             term = itsTerm;
-            answered = false;
+            responded = false;
             return late;
         }
 
         synchronized void answered(long itsTerm, long now) {
             if (term == itsTerm) {
-                answered = true;
-                answeredNanos = now;
+                responded = true;
+                responseNanos = now;
             }
         }
     }
 
     /** Observes the result before jraft receives it. */
-    private abstract static class Told implements InvokeCallback {
+    private abstract static class MeteredCallback implements InvokeCallback {
         private final InvokeCallback callback;
 
-        Told(InvokeCallback callback) {
+        MeteredCallback(InvokeCallback callback) {
             this.callback = callback;
         }
 

@@ -55,11 +55,11 @@ public final class PeerMethods {
 
         /** Serializes a response. */
         public byte[] bytesOf(Message answer) {
-            Message whole = answerOf(answer);
-            int length = whole.getSerializedSize();
+            Message complete = responseOf(answer);
+            int length = complete.getSerializedSize();
             byte[] bytes = new byte[length + (sealed ? CRC_BYTES : 0)];
             try {
-                whole.writeTo(CodedOutputStream.newInstance(bytes, 0, length));
+                complete.writeTo(CodedOutputStream.newInstance(bytes, 0, length));
             } catch (IOException e) {
                 throw new UncheckedIOException(e); // an array of the right size
             }
@@ -87,7 +87,7 @@ public final class PeerMethods {
          * jraft identifies an error by its class, which serialization loses, so it goes into the response's error
          * field.
          */
-        private Message answerOf(Message answer) {
+        private Message responseOf(Message answer) {
             if (!(answer instanceof RpcRequests.ErrorResponse) || response instanceof RpcRequests.ErrorResponse) {
                 return answer;
             }

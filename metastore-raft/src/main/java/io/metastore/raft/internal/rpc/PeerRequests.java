@@ -144,12 +144,12 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         }
         Consumer<Message> observing =
                 request instanceof AppendEntriesRequest ? connection.backpressure::answered : observing(request);
-        RpcContext context = new Context(connection, answer -> {
-            observing.accept(answer);
-            answer(method, answer, reply);
+        RpcContext context = new Context(connection, respond -> {
+            observing.accept(respond);
+            respond(method, respond, reply);
         });
         if (request instanceof AppendEntriesRequest append && connection.backpressure.refuses(append)) {
-            answer(method, EntryBackpressure.BUSY, reply);
+            respond(method, EntryBackpressure.BUSY, reply);
         } else if (request instanceof InstallSnapshotRequest install && hasAllOf(install)) {
             context.sendResponse(InstallSnapshotResponse.newBuilder()
                     .setTerm(install.getTerm())
@@ -188,7 +188,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         return request instanceof AppendEntriesRequest ? connection.inOrder : executor;
     }
 
-    private void answer(PeerMethods.Method method, Message response, PeerTransport.Reply reply) {
+    private void respond(PeerMethods.Method method, Message response, PeerTransport.Reply reply) {
         byte[] body = method.bytesOf(response);
         long wait = method.name().equals(PeerMethods.GET_FILE) ? snapshotLimiter.reserve(body.length) : 0;
         if (wait == 0) {
@@ -207,24 +207,24 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
     /** Observes the response before it is sent. */
     private Consumer<Message> observing(Message request) {
         if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
-            return answer -> {
-                if (answer instanceof RequestVoteResponse response && response.getGranted()) {
+            return respond -> {
+                if (respond instanceof RequestVoteResponse response && response.getGranted()) {
                     failover.preVoteGranted();
                 }
             };
         }
         if (!(request instanceof InstallSnapshotRequest snapshot)) {
-            return answer -> {};
+            return respond -> {};
         }
         PeerId leader = new PeerId();
         if (!leader.parse(snapshot.getServerId())) {
-            return answer -> {};
+            return respond -> {};
         }
         long from = PeerIds.memberId(leader);
         long start = System.nanoTime();
         observer.snapshotReceiving(from);
-        return answer -> {
-            boolean success = answer instanceof InstallSnapshotResponse installed && installed.getSuccess();
+        return respond -> {
+            boolean success = respond instanceof InstallSnapshotResponse installed && installed.getSuccess();
             observer.snapshotReceived(from, success, System.nanoTime() - start);
         };
     }
@@ -277,11 +277,11 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         connections.clear();
     }
 
-    private record Context(PeerConnection connection, Consumer<Message> answer) implements RpcContext {
+    private record Context(PeerConnection connection, Consumer<Message> respond) implements RpcContext {
 
         @Override
         public void sendResponse(Object response) {
-            answer.accept((Message) response);
+            respond.accept((Message) response);
         }
 
         @Override

@@ -45,7 +45,7 @@ public final class TransportRpcClient implements RpcClient {
     private @Nullable SnapshotRefresh refresh;
     private @Nullable CommitIndexBroadcaster commits;
     private BooleanSupplier replicatorBusy = () -> false;
-    private boolean answersOnOwnThreads;
+    private boolean respondsOnOwnThreads;
     private long heartbeatTimeoutMillis;
 
     @Override
@@ -59,7 +59,7 @@ public final class TransportRpcClient implements RpcClient {
         refresh = member.refresh();
         commits = member.commits();
         replicatorBusy = member.replicatorBusy();
-        answersOnOwnThreads = member.transport().hasOwnThreads();
+        respondsOnOwnThreads = member.transport().hasOwnThreads();
         return true;
     }
 
@@ -102,17 +102,17 @@ public final class TransportRpcClient implements RpcClient {
             }
             throw new RemotingException("no connection to member " + endpoint.getIp());
         }
-        CompletableFuture<Object> answer = new CompletableFuture<>();
+        CompletableFuture<Object> response = new CompletableFuture<>();
         InvokeCallback complete = (result, failure) -> {
             if (failure == null) {
-                answer.complete(result);
+                response.complete(result);
             } else {
-                answer.completeExceptionally(failure);
+                response.completeExceptionally(failure);
             }
         };
         invokeAsync(endpoint, request, context, complete, timeoutMillis);
         try {
-            return answer.get(timeoutMillis, TimeUnit.MILLISECONDS);
+            return response.get(timeoutMillis, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             throw new InvokeTimeoutException(e);
         } catch (ExecutionException e) {
@@ -132,15 +132,15 @@ public final class TransportRpcClient implements RpcClient {
         byte[] body = message.toByteArray();
         long member = PeerIds.memberId(endpoint);
         PeerProgress seen = Objects.requireNonNull(progress, "not initialized");
-        InvokeCallback heard = callback;
+        InvokeCallback trackedCallback = callback;
         if (request instanceof AppendEntriesRequest append) {
             long last = append.getPrevLogIndex() + append.getEntriesCount();
             // A follower caps the commit index at its last entry.
             seen.told(member, Math.min(last, append.getCommittedIndex()));
             if (append.getEntriesCount() > 0) {
-                heard = noting(seen, member, last, callback);
+                trackedCallback = noting(seen, member, last, callback);
             } else if (JraftInternals.isHeartbeat(append)) {
-                heard = ReadIndexHeartbeats.guard(callback);
+                trackedCallback = ReadIndexHeartbeats.guard(callback);
                 timeoutMillis = heartbeatTimeoutMillis;
             }
         } else if (request instanceof InstallSnapshotRequest install) {
@@ -158,7 +158,8 @@ public final class TransportRpcClient implements RpcClient {
                 return;
             }
         }
-        InvokeCallback ended = Objects.requireNonNull(meter, "not initialized").calling(member, request, heard);
+        InvokeCallback ended =
+                Objects.requireNonNull(meter, "not initialized").calling(member, request, trackedCallback);
         Executor executor = callback.executor();
         Reply reply = new Reply(
                 member,
@@ -167,7 +168,7 @@ public final class TransportRpcClient implements RpcClient {
                 method,
                 ended,
                 executor == null ? Runnable::run : executor,
-                answersOnOwnThreads && PeerMethods.isShort(message, body.length),
+                respondsOnOwnThreads && PeerMethods.isShort(message, body.length),
                 replicatorBusy);
         if (PeerMethods.goesWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
@@ -198,9 +199,9 @@ public final class TransportRpcClient implements RpcClient {
 
     /** Follows up on an acknowledgement after jraft has processed it. */
     private InvokeCallback noting(PeerProgress seen, long member, long last, InvokeCallback callback) {
-        return (answer, failure) -> {
-            callback.complete(answer, failure);
-            if (answer instanceof AppendEntriesResponse append && append.getSuccess()) {
+        return (response, failure) -> {
+            callback.complete(response, failure);
+            if (response instanceof AppendEntriesResponse append && append.getSuccess()) {
                 commits().broadcast();
                 seen.taken(member, last);
             }
@@ -259,17 +260,17 @@ public final class TransportRpcClient implements RpcClient {
                     why instanceof TimeoutException ? new InvokeTimeoutException(why) : new RemotingException(why)));
         }
 
-        private void complete(@Nullable Message answer, @Nullable Exception failure) {
+        private void complete(@Nullable Message response, @Nullable Exception failure) {
             if (method.name().equals(PeerMethods.INSTALL_SNAPSHOT)) {
                 snapshots.answered(
                         member,
-                        answer,
+                        response,
                         () -> run(() -> {
-                            callback.complete(answer, failure);
+                            callback.complete(response, failure);
                             progress.snapshotSent(member); // now, because jraft may already be sending the next
                         }));
             } else {
-                callback.complete(answer, failure);
+                callback.complete(response, failure);
             }
         }
 

@@ -58,10 +58,10 @@ public final class FatalErrors {
             return;
         }
         boolean isFirst;
-        boolean tell;
+        boolean shouldNotify;
         synchronized (lock) {
             isFirst = first.compareAndSet(null, new Failure(what, cause));
-            tell = isFirst && !starting;
+            shouldNotify = isFirst && !starting;
         }
         if (!isFirst) {
             log.info("failed again: {}: {}", what, String.valueOf(cause));
@@ -69,7 +69,7 @@ public final class FatalErrors {
         }
         log.error("raft has failed: {}", what, cause);
         onFirst.run();
-        if (tell) {
+        if (shouldNotify) {
             handler.fatal(what, cause);
         }
     }

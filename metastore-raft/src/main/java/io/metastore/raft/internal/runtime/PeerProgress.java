@@ -13,7 +13,7 @@ public final class PeerProgress {
 
     private final Map<Long, Seen> seen = new ConcurrentHashMap<>();
 
-    private final Map<Long, Long> toldCommitted = new ConcurrentHashMap<>();
+    private final Map<Long, Long> sentCommitIndexes = new ConcurrentHashMap<>();
     /** Members that were sent entries or a heartbeat. */
     private final Set<Long> called = ConcurrentHashMap.newKeySet();
     /** Pending InstallSnapshot requests: a new one can start before the previous one is abandoned. */
@@ -28,7 +28,7 @@ public final class PeerProgress {
 
     /** Records the commit index that was sent to a follower. */
     public void told(long member, long index) {
-        toldCommitted.merge(member, index, Math::max);
+        sentCommitIndexes.merge(member, index, Math::max);
         called.add(member);
     }
 
@@ -41,7 +41,7 @@ public final class PeerProgress {
 
     /** Records that a follower acknowledged the entries up to {@code index}. */
     public void taken(long member, long index) {
-        long known = toldCommitted.getOrDefault(member, 0L);
+        long known = sentCommitIndexes.getOrDefault(member, 0L);
         // A lagging follower is sent only committed entries.
         if (index > known && !recovering.isEmpty() && !snapshots.containsKey(member)) {
             recovering.remove(member);

@@ -59,7 +59,7 @@ public final class RaftThreads implements AutoCloseable {
         return snapshot;
     }
 
-    /** Not run if the member is closing. */
+    /** Runs the task on the snapshot thread, or drops it if the member is closing. */
     public void onSnapshotThread(Runnable task) {
         try {
             snapshot.execute(task);

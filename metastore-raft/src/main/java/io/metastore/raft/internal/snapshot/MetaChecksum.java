@@ -16,8 +16,8 @@ import java.util.zip.CRC32C;
 
 /**
  * Protects jraft's snapshot metadata file, which lists the voters and has no checksum: one flipped bit could change the
- * quorum. The checksum is stored in the per-file checksum field of the manifest, which has its own, so older versions
- * still read the snapshot.
+ * quorum. jraft's metadata has a checksum field for each file. The manifest checks
+ * itself, so its field holds this checksum, and older versions can still read the snapshot.
  */
 public final class MetaChecksum {
 

@@ -80,10 +80,10 @@ public final class RemoteSnapshot {
         void write(long offset, ByteString chunk) throws IOException;
     }
 
-    private record Answer(Status status, @Nullable GetFileResponse part) {}
+    private record Reply(Status status, @Nullable GetFileResponse part) {}
 
-    private static final Answer CANCELLED =
-            new Answer(new Status(RaftError.ECANCELED, "snapshot transfer cancelled"), null);
+    private static final Reply CANCELLED =
+            new Reply(new Status(RaftError.ECANCELED, "snapshot transfer cancelled"), null);
 
     private final RaftClientService members;
     private final Endpoint leader;
@@ -93,9 +93,9 @@ public final class RemoteSnapshot {
     private final ChunkWindow window;
     private final LongSupplier nanoTime;
     /** One queue per pending request, which receives its response and {@link #aborted}. */
-    private final Set<BlockingQueue<Answer>> pending = ConcurrentHashMap.newKeySet();
+    private final Set<BlockingQueue<Reply>> pending = ConcurrentHashMap.newKeySet();
 
-    private final AtomicReference<@Nullable Answer> aborted = new AtomicReference<>();
+    private final AtomicReference<@Nullable Reply> aborted = new AtomicReference<>();
 
     /**
      * @param uri the leader's snapshot URI: remote://leader/reader
@@ -123,9 +123,9 @@ public final class RemoteSnapshot {
         abort(CANCELLED);
     }
 
-    private void abort(Answer reason) {
+    private void abort(Reply reason) {
         if (aborted.compareAndSet(null, reason)) {
-            pending.forEach(answers -> answers.add(reason));
+            pending.forEach(replies -> replies.add(reason));
         }
     }
 
@@ -227,44 +227,44 @@ public final class RemoteSnapshot {
                 .setCount(partBytes)
                 .setReadPartly(true)
                 .build();
-        BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
+        BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
         window.acquire();
         long start = nanoTime.getAsLong();
         boolean full = false;
         try {
-            pending.add(answers);
-            GetFileResponse part = askWithRetries(request, answers);
+            pending.add(replies);
+            GetFileResponse part = requestWithRetries(request, replies);
             full = part.getData().size() >= partBytes;
             return part;
         } finally {
-            pending.remove(answers);
+            pending.remove(replies);
             window.release(nanoTime.getAsLong() - start, full);
         }
     }
 
-    private GetFileResponse askWithRetries(GetFileRequest request, BlockingQueue<Answer> answers)
+    private GetFileResponse requestWithRetries(GetFileRequest request, BlockingQueue<Reply> replies)
             throws UnavailableException, InterruptedException {
-        long firstAsked = nanoTime.getAsLong();
-        Answer end = aborted.get();
+        long firstAttemptNanos = nanoTime.getAsLong();
+        Reply end = aborted.get();
         while (end == null) {
-            ask(request, answers);
-            Answer answer = answers.take();
-            if (answer.part != null) {
-                return answer.part;
+            requestChunk(request, replies);
+            Reply reply = replies.take();
+            if (reply.part != null) {
+                return reply.part;
             }
-            boolean again = isLost(answer.status) && nanoTime.getAsLong() - firstAsked < RETRY_TIMEOUT_NANOS;
-            end = again ? answers.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS) : answer;
+            boolean again = isLost(reply.status) && nanoTime.getAsLong() - firstAttemptNanos < RETRY_TIMEOUT_NANOS;
+            end = again ? replies.poll(PAUSE_MILLIS, TimeUnit.MILLISECONDS) : reply;
         }
         abort(end);
         throw new UnavailableException("%s: %s".formatted(request.getFilename(), end.status));
     }
 
-    private void ask(GetFileRequest request, BlockingQueue<Answer> answers) {
+    private void requestChunk(GetFileRequest request, BlockingQueue<Reply> replies) {
         var unused = members.getFile(
                 leader, request, RESPONSE_TIMEOUT_MILLIS, new RpcResponseClosureAdapter<GetFileResponse>() {
                     @Override
                     public void run(Status status) {
-                        answers.add(new Answer(status, getResponse()));
+                        replies.add(new Reply(status, getResponse()));
                     }
                 });
     }

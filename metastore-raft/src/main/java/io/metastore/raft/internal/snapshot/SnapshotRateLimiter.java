@@ -13,7 +13,7 @@ public final class SnapshotRateLimiter {
     public static final long FULL = -1;
 
     private static final double NANOS_PER_SECOND = 1e9;
-    private static final long MOST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final long bytesPerSecond;
@@ -41,7 +41,7 @@ public final class SnapshotRateLimiter {
             return 0;
         }
         long start = started && nextNanos - now > 0 ? nextNanos : now;
-        if (start - now > MOST_WAIT_NANOS) {
+        if (start - now > MAX_WAIT_NANOS) {
             return FULL;
         }
         started = true;

@@ -16,7 +16,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class SnapshotTaker {
 
     /** Repeats preparation for entries applied in the meantime; each pass is shorter. */
-    private static final int MOST_PREPARATIONS = 3;
+    private static final int MAX_PREPARE_ATTEMPTS = 3;
 
     private static final long APPLIED_POLL_NANOS = 100_000;
     private static final long APPLIED_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -48,7 +48,7 @@ public final class SnapshotTaker {
     private boolean prepareSave() {
         try {
             long prepared = -1;
-            for (int i = 0; i < MOST_PREPARATIONS && machine.appliedIndex() != prepared; i++) {
+            for (int i = 0; i < MAX_PREPARE_ATTEMPTS && machine.appliedIndex() != prepared; i++) {
                 prepared = machine.appliedIndex();
                 machine.prepareSave();
             }

@@ -27,7 +27,7 @@ public record Vote(long term, String votedFor) {
     private static final String FILE_NAME = "vote";
     private static final String NEXT_FILE_NAME = "vote.tmp";
     /** An upper bound on the file size. */
-    private static final int ROOM_BYTES = 512;
+    private static final int RESERVED_BYTES = 512;
 
     /** Whether this member has had a term. */
     public static boolean exists(Path dir) {
@@ -96,7 +96,7 @@ public record Vote(long term, String votedFor) {
         Path next = dir.resolve(NEXT_FILE_NAME);
         try {
             Files.deleteIfExists(next); // do not overwrite a file left by a crash
-            Files.write(next, new byte[ROOM_BYTES]);
+            Files.write(next, new byte[RESERVED_BYTES]);
         } catch (IOException none) {
             log.warn("cannot preallocate the next vote file in {}", dir, none);
         }

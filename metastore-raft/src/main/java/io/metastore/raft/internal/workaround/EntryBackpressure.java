@@ -33,8 +33,8 @@ public final class EntryBackpressure {
     }
 
     /** Observes an AppendEntries response. Can run on the log thread, so it must not take the node lock. */
-    public void answered(Message answer) {
-        if (answer instanceof ErrorResponse error && error.getErrorCode() == BUSY.getErrorCode()) {
+    public void answered(Message response) {
+        if (response instanceof ErrorResponse error && error.getErrorCode() == BUSY.getErrorCode()) {
             full = true;
         }
     }

@@ -16,7 +16,7 @@ import java.util.List;
  */
 public final class FollowerReadIndexPolicy {
 
-    private static final int MOST_VOTERS = 3;
+    private static final int MAX_VOTERS = 3;
 
     private final PatchedNode node;
 
@@ -40,7 +40,7 @@ public final class FollowerReadIndexPolicy {
     private boolean isMajorityWith(PeerId asker) {
         PeerId leader = node.getServerId();
         List<PeerId> voters = node.latestConfiguration().getConf().getPeers();
-        return voters.size() <= MOST_VOTERS
+        return voters.size() <= MAX_VOTERS
                 && !asker.equals(leader)
                 && voters.contains(leader)
                 && voters.contains(asker);

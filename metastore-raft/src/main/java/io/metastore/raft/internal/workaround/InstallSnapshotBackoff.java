@@ -20,7 +20,7 @@ public final class InstallSnapshotBackoff {
     public static final RaftError CORRUPT = RaftError.EBADNODE;
 
     private static final long FIRST_PAUSE_MILLIS = 200;
-    private static final int MOST_DOUBLINGS = 6;
+    private static final int MAX_DOUBLINGS = 6;
 
     private final ScheduledExecutorService timer;
     private final Runnable onDamage;
@@ -35,18 +35,18 @@ public final class InstallSnapshotBackoff {
     }
 
     /**
-     * Runs {@code tell}, now or after a delay.
+     * Runs {@code deliver}, now or after a delay.
      *
-     * @param answer null if the follower did not respond, which only shows that it is unreachable
+     * @param reply null if the follower did not respond, which only shows that it is unreachable
      */
-    public void answered(long member, @Nullable Message answer, Runnable tell) {
-        if (!(answer instanceof InstallSnapshotResponse response)) {
-            tell.run();
+    public void answered(long member, @Nullable Message reply, Runnable deliver) {
+        if (!(reply instanceof InstallSnapshotResponse response)) {
+            deliver.run();
             return;
         }
         if (response.getSuccess()) {
             refusals.remove(member);
-            tell.run();
+            deliver.run();
             return;
         }
         if (response.getErrorResponse().getErrorCode() == CORRUPT.getNumber()) {
@@ -54,17 +54,17 @@ public final class InstallSnapshotBackoff {
         }
         long pause = pauseMillis(refusals.merge(member, 1, Integer::sum));
         if (pause == 0) {
-            tell.run();
+            deliver.run();
             return;
         }
         try {
-            var unused = timer.schedule(tell, pause, TimeUnit.MILLISECONDS);
+            var unused = timer.schedule(deliver, pause, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             // The member is closing; no caller waits.
         }
     }
 
     static long pauseMillis(int refusals) {
-        return refusals <= 1 ? 0 : FIRST_PAUSE_MILLIS << Math.min(refusals - 2, MOST_DOUBLINGS);
+        return refusals <= 1 ? 0 : FIRST_PAUSE_MILLIS << Math.min(refusals - 2, MAX_DOUBLINGS);
     }
 }

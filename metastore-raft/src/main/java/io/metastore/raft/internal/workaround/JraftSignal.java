@@ -16,7 +16,7 @@ public final class JraftSignal {
 
     private JraftSignal() {}
 
-    /** To be called before jraft's node is first used. */
+    /** Call this before the first use of jraft's node. */
     public static void leaveAlone() {
         try {
             // Uses reflection, because direct use causes a compiler warning that cannot be suppressed.

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Transfers leadership when a reachable follower has no replicator. jraft retries the followers that were unreachable
- * at election, but forgets them when a leadership transfer starts. If that transfer fails, they hear nothing for the
+ * at election, but forgets them when a leadership transfer starts. If that transfer fails, they get no RPCs for the
  * rest of the term.
  */
 public final class MissingReplicatorWatchdog implements Runnable {

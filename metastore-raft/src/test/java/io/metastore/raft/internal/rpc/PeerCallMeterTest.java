@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Timeout;
 class PeerCallMeterTest {
     private static final long INTERVAL = 100;
 
-    private final List<String> told = new ArrayList<>();
+    private final List<String> observed = new ArrayList<>();
     private final List<Object> answers = new ArrayList<>();
     private long now = 1_000;
     private final RaftObserver observer = (RaftObserver) Proxy.newProxyInstance(
             RaftObserver.class.getClassLoader(), new Class<?>[] {RaftObserver.class}, (proxy, method, arguments) -> {
-                told.add(method.getName() + Arrays.toString(arguments));
+                observed.add(method.getName() + Arrays.toString(arguments));
                 return null;
             });
     private final PeerCallMeter meter = new PeerCallMeter(observer, INTERVAL, () -> now);
@@ -47,11 +47,11 @@ class PeerCallMeterTest {
         answered(heartbeat(1));
         now += 2 * INTERVAL;
         answered(heartbeat(1));
-        assertThat(told).isEmpty();
+        assertThat(observed).isEmpty();
 
         now += 2 * INTERVAL + 1;
         answered(heartbeat(1));
-        assertThat(told).containsExactly("heartbeatLate[7]");
+        assertThat(observed).containsExactly("heartbeatLate[7]");
         assertThat(answers).hasSize(3);
     }
 
@@ -64,7 +64,7 @@ class PeerCallMeterTest {
         answered(heartbeat(1));
         assertThat(unanswered).isNotNull();
 
-        assertThat(told).isEmpty();
+        assertThat(observed).isEmpty();
     }
 
     @Test
@@ -73,7 +73,7 @@ class PeerCallMeterTest {
         now += 10 * INTERVAL;
         answered(heartbeat(2));
 
-        assertThat(told).isEmpty();
+        assertThat(observed).isEmpty();
     }
 
     @Test
@@ -84,7 +84,7 @@ class PeerCallMeterTest {
                 meter.calling(7, append(1).setData(ByteString.EMPTY).buildPartial(), jraft);
 
         assertThat(probe).isSameAs(jraft);
-        assertThat(told).isEmpty();
+        assertThat(observed).isEmpty();
     }
 
     @Test
@@ -98,7 +98,7 @@ class PeerCallMeterTest {
                 meter.calling(8, InstallSnapshotRequest.newBuilder().buildPartial(), jraft);
         refused.complete(null, new IllegalStateException("gone"));
 
-        assertThat(told)
+        assertThat(observed)
                 .containsExactly(
                         "snapshotSending[7]",
                         "snapshotSent[7, true, 5]",

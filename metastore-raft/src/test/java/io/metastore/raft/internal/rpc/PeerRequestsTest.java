@@ -144,9 +144,11 @@ class PeerRequestsTest {
         eventually("the entry", () -> follower.lastLogIndex() == 1);
 
         // The follower responds to a heartbeat even while its disk is busy.
-        AppendEntriesRequest told = after(1).clearData().setCommittedIndex(1).build();
+        AppendEntriesRequest commitNotice =
+                after(1).clearData().setCommittedIndex(1).build();
         for (int i = 0; i < 20; i++) {
-            assertThat(call(told).get(20, TimeUnit.SECONDS).getSuccess()).isTrue();
+            assertThat(call(commitNotice).get(20, TimeUnit.SECONDS).getSuccess())
+                    .isTrue();
         }
         assertThat(machine.appliedIndex()).isZero();
         disk.countDown();

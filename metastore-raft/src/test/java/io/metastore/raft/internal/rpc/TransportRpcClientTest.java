@@ -56,7 +56,7 @@ class TransportRpcClientTest {
     /** The jraft callbacks that were handed to another thread. */
     private final Queue<Runnable> handedOver = new ArrayDeque<>();
 
-    private final List<Object> told = new ArrayList<>();
+    private final List<Object> results = new ArrayList<>();
     private final PeerProgress progress = new PeerProgress();
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
 
@@ -157,7 +157,7 @@ class TransportRpcClientTest {
         InvokeCallback callback = new InvokeCallback() {
             @Override
             public void complete(Object result, Throwable failure) {
-                told.add(failure == null ? result : failure);
+                results.add(failure == null ? result : failure);
             }
 
             @Override
@@ -172,7 +172,7 @@ class TransportRpcClientTest {
     @Test
     void aShortCallThatSucceedsWakesNoOtherThread() {
         call(true, 5).answered(YES);
-        assertThat(told).hasSize(1);
+        assertThat(results).hasSize(1);
         assertThat(handedOver).isEmpty();
     }
 
@@ -183,11 +183,11 @@ class TransportRpcClientTest {
         call(true, 5).failed(new ConnectException("away"));
         call(true, 6).answered(YES);
         call(false, 5).answered(YES);
-        assertThat(told).isEmpty();
+        assertThat(results).isEmpty();
         assertThat(handedOver).hasSize(5);
 
         handedOver.forEach(Runnable::run);
-        assertThat(told).hasSize(5);
+        assertThat(results).hasSize(5);
     }
 
     /** On a slow network, a heartbeat queued after entries would arrive too late to keep leadership. */

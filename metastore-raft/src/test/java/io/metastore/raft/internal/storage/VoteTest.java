@@ -52,11 +52,11 @@ class VoteTest {
         VoteStorage storage = open();
         for (int term = 7; term < 10; term++) {
             assertThat(dir.resolve("vote.tmp")).isNotEmptyFile();
-            Object room = fileKey("vote.tmp");
+            Object reservedFile = fileKey("vote.tmp");
 
             storage.setTermAndVotedFor(term, new PeerId("host", 2380));
 
-            assertThat(fileKey("vote")).isEqualTo(room);
+            assertThat(fileKey("vote")).isEqualTo(reservedFile);
         }
         assertThat(open().getTerm()).isEqualTo(9);
     }

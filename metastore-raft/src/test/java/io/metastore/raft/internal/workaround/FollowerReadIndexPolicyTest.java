@@ -96,10 +96,10 @@ class FollowerReadIndexPolicyTest {
     @Test
     void followerReadDoesNotWaitForAnUncommittedEntry() throws Exception {
         start(3);
-        long agreed = group.node(leader).lastLogIndex();
+        long committed = group.node(leader).lastLogIndex();
         heartbeatsAreLost = true;
         group.node(leader).propose(new CounterMachine.Add(1));
-        LocalGroup.eventually("an entry in the log", () -> group.node(leader).lastLogIndex() > agreed);
+        LocalGroup.eventually("an entry in the log", () -> group.node(leader).lastLogIndex() > committed);
 
         assertThat(group.read(follower).get(10, TimeUnit.SECONDS))
                 .isEqualTo(group.machine(leader).sum());

@@ -18,7 +18,7 @@ class InstallSnapshotBackoffTest {
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
     private int damaged;
     private final InstallSnapshotBackoff answers = new InstallSnapshotBackoff(timer, () -> damaged++);
-    private int told;
+    private int delivered;
 
     @AfterEach
     void stop() {
@@ -40,21 +40,21 @@ class InstallSnapshotBackoffTest {
         assertThat(InstallSnapshotBackoff.pauseMillis(5)).isEqualTo(1600);
         assertThat(InstallSnapshotBackoff.pauseMillis(1000)).isEqualTo(12_800);
 
-        answers.answered(2, REFUSED, () -> told++);
-        assertThat(told).isEqualTo(1);
+        answers.answered(2, REFUSED, () -> delivered++);
+        assertThat(delivered).isEqualTo(1);
         answers.answered(2, REFUSED, () -> {});
         assertThat(timer.getQueue()).as("one is held back").hasSize(1);
-        answers.answered(2, TAKEN, () -> told++);
-        answers.answered(2, REFUSED, () -> told++);
-        assertThat(told).as("it begins anew after a success").isEqualTo(3);
+        answers.answered(2, TAKEN, () -> delivered++);
+        answers.answered(2, REFUSED, () -> delivered++);
+        assertThat(delivered).as("it begins anew after a success").isEqualTo(3);
     }
 
     @Test
     void missingResponseCausesNoBackoff() {
         for (int i = 0; i < 10; i++) {
-            answers.answered(2, null, () -> told++);
+            answers.answered(2, null, () -> delivered++);
         }
-        assertThat(told).isEqualTo(10);
+        assertThat(delivered).isEqualTo(10);
         assertThat(damaged).isZero();
     }
 

@@ -81,7 +81,7 @@ final class HeavyHitters<T> {
     /**
      * Merges two summaries and returns their top items, most frequent first.
      */
-    static <T> List<Count<T>> top(HeavyHitters<T> one, HeavyHitters<T> other, int atMost) {
+    static <T> List<Count<T>> top(HeavyHitters<T> one, HeavyHitters<T> other, int limit) {
         List<Count<T>> merged = new ArrayList<>();
         one.counters.values().forEach(counter -> {
             Counter<T> there = other.counters.get(counter.item);
@@ -97,6 +97,6 @@ final class HeavyHitters<T> {
         merged.sort(Comparator.<Count<T>>comparingLong(Count::certain)
                 .thenComparingLong(Count::count)
                 .reversed());
-        return List.copyOf(merged.subList(0, Math.min(atMost, merged.size())));
+        return List.copyOf(merged.subList(0, Math.min(limit, merged.size())));
     }
 }

@@ -52,7 +52,7 @@ public final class SlowApplies {
     public long executed(long since, List<Command> commands) {
         long now = System.nanoTime();
         if (now - since > thresholdNanos) {
-            tell(now - since, "", text(commands), "");
+            logSlowApply(now - since, "", text(commands), "");
         }
         return now;
     }
@@ -63,7 +63,7 @@ public final class SlowApplies {
     public void written(long since, int entries) {
         long took = System.nanoTime() - since;
         if (took > thresholdNanos) {
-            tell(took, "write of a batch ", "entries:" + entries, "");
+            logSlowApply(took, "write of a batch ", "entries:" + entries, "");
         }
     }
 
@@ -71,14 +71,14 @@ public final class SlowApplies {
      * Records a completed local read.
      */
     void read(long nanos, String prefix, Object request, long responseBytes) {
-        tell(nanos, prefix, RequestText.of(request), "size:" + responseBytes);
+        logSlowApply(nanos, prefix, RequestText.of(request), "size:" + responseBytes);
     }
 
     boolean isSlow(long nanos) {
         return nanos > thresholdNanos;
     }
 
-    private void tell(long nanos, String prefix, String request, String response) {
+    private void logSlowApply(long nanos, String prefix, String request, String response) {
         slow.increment();
         if (log.isOpen()) {
             Map<String, Object> fields = new LinkedHashMap<>();

@@ -78,11 +78,11 @@ public final class SlowCalls {
     public void ended(long since, Call call, long responseBytes, IntToLongFunction responseFields) {
         long took = System.nanoTime() - since;
         if (took > leastNanos) {
-            tell(took, call, responseBytes, responseFields);
+            logSlowCall(took, call, responseBytes, responseFields);
         }
     }
 
-    private void tell(long nanos, Call call, long responseBytes, IntToLongFunction responseFields) {
+    private void logSlowCall(long nanos, Call call, long responseBytes, IntToLongFunction responseFields) {
         Object request = call.request();
         if (applies.isSlow(nanos)) {
             if (request instanceof RangeRequest) {

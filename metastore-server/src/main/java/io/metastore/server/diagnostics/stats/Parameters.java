@@ -28,14 +28,14 @@ final class Parameters {
         this.given = given;
     }
 
-    String text(String name, String otherwise) {
+    String text(String name, String defaultValue) {
         known.add(name);
         List<String> values = given.getOrDefault(name, List.of());
-        return values.isEmpty() ? otherwise : values.get(0);
+        return values.isEmpty() ? defaultValue : values.get(0);
     }
 
-    String notEmpty(String name, String otherwise) throws WrongParameterException {
-        String value = text(name, otherwise);
+    String notEmpty(String name, String defaultValue) throws WrongParameterException {
+        String value = text(name, defaultValue);
         if (value.isEmpty()) {
             throw new WrongParameterException(name + ": must not be empty");
         }
@@ -54,18 +54,18 @@ final class Parameters {
         return value;
     }
 
-    int number(String name, int otherwise, int least, int most) throws WrongParameterException {
-        String value = text(name, Integer.toString(otherwise));
+    int number(String name, int defaultValue, int min, int max) throws WrongParameterException {
+        String value = text(name, Integer.toString(defaultValue));
         try {
             int number = Integer.parseInt(value);
-            if (number >= least && number <= most) {
+            if (number >= min && number <= max) {
                 return number;
             }
         } catch (NumberFormatException notANumber) {
             // reported below
         }
-        throw new WrongParameterException(String.format(
-                Locale.ROOT, "%s: expected a number from %d to %d, found '%s'", name, least, most, value));
+        throw new WrongParameterException(
+                String.format(Locale.ROOT, "%s: expected a number from %d to %d, found '%s'", name, min, max, value));
     }
 
     void requireNoOthers() throws WrongParameterException {

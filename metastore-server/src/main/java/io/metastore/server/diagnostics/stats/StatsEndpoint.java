@@ -59,13 +59,13 @@ public final class StatsEndpoint implements Reports {
             String path, Map<String, List<String>> parameters, @Nullable String authorization) {
         try {
             access.requireAdminByHeader(authorization);
-            Parameters asked = new Parameters(parameters);
-            boolean text = asked.oneOf("format", "json", "text").equals("text");
-            Supplier<StatsReport> report = reportAt(path, asked);
+            Parameters parsed = new Parameters(parameters);
+            boolean text = parsed.oneOf("format", "json", "text").equals("text");
+            Supplier<StatsReport> report = reportAt(path, parsed);
             if (report == null) {
                 return CompletableFuture.completedFuture(refusal(Status.NOT_FOUND.withDescription("Not Found")));
             }
-            asked.requireNoOthers();
+            parsed.requireNoOthers();
             return CompletableFuture.supplyAsync(report, admin)
                     .thenApply(made -> text
                             ? new Answer(HttpStatus.OK, "text/plain; charset=utf-8", made.text())
@@ -84,18 +84,18 @@ public final class StatsEndpoint implements Reports {
     /**
      * Returns null for an unknown path.
      */
-    private @Nullable Supplier<StatsReport> reportAt(String path, Parameters asked)
+    private @Nullable Supplier<StatsReport> reportAt(String path, Parameters parsed)
             throws Parameters.WrongParameterException {
-        int top = asked.number("top", DEFAULT_TOP, 1, PrefixQuery.MAX_TOP);
+        int top = parsed.number("top", DEFAULT_TOP, 1, PrefixQuery.MAX_TOP);
         switch (path) {
             case STATS + "prefixes" -> {
                 PrefixQuery query = new PrefixQuery(
-                        Key.of(asked.text("below", "")),
-                        Key.of(asked.notEmpty("separator", "/")),
-                        asked.number("depth", DEFAULT_DEPTH, 1, PrefixQuery.MAX_DEPTH),
+                        Key.of(parsed.text("below", "")),
+                        Key.of(parsed.notEmpty("separator", "/")),
+                        parsed.number("depth", DEFAULT_DEPTH, 1, PrefixQuery.MAX_DEPTH),
                         top,
                         PrefixQuery.Order.valueOf(
-                                asked.oneOf("order", "keys", "bytes").toUpperCase(Locale.ROOT)));
+                                parsed.oneOf("order", "keys", "bytes").toUpperCase(Locale.ROOT)));
                 return () -> prefixes(query);
             }
             case STATS + "hot-keys" -> {
@@ -104,7 +104,8 @@ public final class StatsEndpoint implements Reports {
             }
             case STATS + "clients" -> {
                 Traffic sampled = sampled();
-                boolean connections = asked.oneOf("by", "address", "connection").equals("connection");
+                boolean connections =
+                        parsed.oneOf("by", "address", "connection").equals("connection");
                 return () -> clients(sampled.report(top), connections);
             }
             default -> {
@@ -188,8 +189,8 @@ public final class StatsEndpoint implements Reports {
                 .fact("requests", report.samples() * report.every());
     }
 
-    private static List<Object> row(List<String> who, Requests requests, TrafficReport report) {
-        List<Object> row = new ArrayList<>(who);
+    private static List<Object> row(List<String> labels, Requests requests, TrafficReport report) {
+        List<Object> row = new ArrayList<>(labels);
         row.add(requests.about());
         row.add(requests.atLeast());
         row.add(requests.atMost());

@@ -51,7 +51,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     @Override
     public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> client) {
         Credentials caller = Credentials.current();
-        Runnable answer = () -> {
+        Runnable respond = () -> {
             try {
                 access.requireUser(caller);
             } catch (EtcdException refusal) {
@@ -65,9 +65,9 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             UnaryResponse.send(client, response, null);
         };
         if (request.getLinearizable()) {
-            gate.linearizable(answer, why -> UnaryResponse.send(client, null, why));
+            gate.linearizable(respond, why -> UnaryResponse.send(client, null, why));
         } else {
-            answer.run();
+            respond.run();
         }
     }
 

@@ -150,7 +150,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                     if (failure != null) {
                         client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
                     } else {
-                        answer(outcome, client);
+                        respond(outcome, client);
                     }
                 });
             }
@@ -178,7 +178,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         return AlarmResponse.newBuilder().setHeader(headers.at(state.store().currentRevision()));
     }
 
-    private void answer(Outcome outcome, StreamObserver<AlarmResponse> client) {
+    private void respond(Outcome outcome, StreamObserver<AlarmResponse> client) {
         if (outcome instanceof Outcome.Rejected rejected) {
             client.onError(rejected.error().status().asRuntimeException());
             return;

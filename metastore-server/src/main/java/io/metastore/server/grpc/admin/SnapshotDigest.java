@@ -23,7 +23,7 @@ final class SnapshotDigest {
     /**
      * Whether a helper task is queued. There is at most one.
      */
-    private final AtomicBoolean asked = new AtomicBoolean();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
 
     private volatile FutureTask<Boolean> newest = new FutureTask<>(() -> {}, true);
     private long seenIndex = -1;
@@ -55,11 +55,11 @@ final class SnapshotDigest {
             return;
         }
         newest = new FutureTask<>(() -> sha256.update(part), true);
-        if (asked.compareAndSet(false, true)) {
+        if (scheduled.compareAndSet(false, true)) {
             try {
                 helpers.execute(this::help);
             } catch (RejectedExecutionException full) {
-                asked.set(false);
+                scheduled.set(false);
             }
         }
     }
@@ -80,7 +80,7 @@ final class SnapshotDigest {
     }
 
     private void help() {
-        asked.set(false);
+        scheduled.set(false);
         newest.run();
     }
 

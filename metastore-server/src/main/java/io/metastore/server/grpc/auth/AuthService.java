@@ -94,7 +94,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         String name = request.getName();
         String password = Passwords.beginning(request.getPassword());
         InetAddress from = Credentials.current().address();
-        behindTheGate()
+        readBarrier()
                 .thenCompose(now -> logins.logIn(from, name, password))
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
@@ -238,7 +238,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         admitted(caller)
                 .thenCompose(yes -> submit(caller, change))
                 .thenApply(response)
-                .whenComplete((answer, failure) -> UnaryResponse.send(client, answer, failure));
+                .whenComplete((respond, failure) -> UnaryResponse.send(client, respond, failure));
     }
 
     /**
@@ -246,7 +246,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
      * granted just before is visible.
      */
     private CompletableFuture<Void> admitted(Credentials credentials) {
-        return behindTheGate().thenRun(() -> parts.access().requireAdmin(credentials));
+        return readBarrier().thenRun(() -> parts.access().requireAdmin(credentials));
     }
 
     private CompletableFuture<ResponseHeader> submit(Credentials credentials, AuthChange change) {
@@ -259,7 +259,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
     @Override
     public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> client) {
-        answer(client, () -> {
+        respond(client, () -> {
             AuthState auth = state();
             return AuthStatusResponse.newBuilder()
                     .setHeader(header())
@@ -272,7 +272,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
         Credentials credentials = Credentials.current();
-        answer(client, () -> {
+        respond(client, () -> {
             AuthState auth = state();
             Caller caller = parts.access().callerOf(credentials);
             Access.require(auth.refusalToSeeUser(caller, request.getName()));
@@ -287,7 +287,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> client) {
         Credentials credentials = Credentials.current();
-        answer(client, () -> {
+        respond(client, () -> {
             parts.access().requireAdmin(credentials);
             return AuthUserListResponse.newBuilder()
                     .setHeader(header())
@@ -299,7 +299,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
         Credentials credentials = Credentials.current();
-        answer(client, () -> {
+        respond(client, () -> {
             AuthState auth = state();
             Caller caller = parts.access().callerOf(credentials);
             Access.require(auth.refusalToSeeRole(caller, request.getRole()));
@@ -314,7 +314,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     @Override
     public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> client) {
         Credentials credentials = Credentials.current();
-        answer(client, () -> {
+        respond(client, () -> {
             parts.access().requireAdmin(credentials);
             return AuthRoleListResponse.newBuilder()
                     .setHeader(header())
@@ -323,13 +323,13 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         });
     }
 
-    private <R> void answer(StreamObserver<R> client, Supplier<R> question) {
-        behindTheGate()
-                .thenApply(now -> question.get())
+    private <R> void respond(StreamObserver<R> client, Supplier<R> query) {
+        readBarrier()
+                .thenApply(now -> query.get())
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    private CompletableFuture<Void> behindTheGate() {
+    private CompletableFuture<Void> readBarrier() {
         CompletableFuture<Void> open = new CompletableFuture<>();
         parts.gate().linearizable(() -> open.complete(null), open::completeExceptionally);
         return open;

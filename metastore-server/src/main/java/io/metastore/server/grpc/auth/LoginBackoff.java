@@ -34,7 +34,7 @@ public final class LoginBackoff {
     /**
      * How long a failure counts as recent, and the maximum backoff.
      */
-    private static final long LATELY_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final long allowanceNanos;
     private final LongSupplier nanoTime;
@@ -109,15 +109,15 @@ public final class LoginBackoff {
         synchronized (this) {
             long now = nanoTime.getAsLong();
             Long its = addresses.get(from);
-            if (its != null && now - its < LATELY_NANOS && (isUsedUp(its, now) || isUsedUp(users.get(user), now))) {
+            if (its != null && now - its < RECENT_NANOS && (isUsedUp(its, now) || isUsedUp(users.get(user), now))) {
                 return Verdict.TOO_SOON;
             }
             return wrongGuesses.contains(known) ? Verdict.WRONG_AGAIN : Verdict.COMPARE;
         }
     }
 
-    private boolean isUsedUp(@Nullable Long wholeAt, long now) {
-        return wholeAt != null && wholeAt - now > allowanceNanos - PAUSE_NANOS;
+    private boolean isUsedUp(@Nullable Long refilledAt, long now) {
+        return refilledAt != null && refilledAt - now > allowanceNanos - PAUSE_NANOS;
     }
 
     /**
@@ -132,15 +132,15 @@ public final class LoginBackoff {
         synchronized (this) {
             if (wrongGuesses.add(known)) {
                 long now = nanoTime.getAsLong();
-                addresses.put(from, afterOneMore(addresses.get(from), now));
-                users.put(user, afterOneMore(users.get(user), now));
+                addresses.put(from, refillTimeAfterFailure(addresses.get(from), now));
+                users.put(user, refillTimeAfterFailure(users.get(user), now));
             }
         }
     }
 
-    private long afterOneMore(@Nullable Long wholeAt, long now) {
-        long used = wholeAt == null ? 0 : Math.max(0, wholeAt - now);
-        return now + PAUSE_NANOS + Math.min(used, allowanceNanos - 2 * PAUSE_NANOS + LATELY_NANOS);
+    private long refillTimeAfterFailure(@Nullable Long refilledAt, long now) {
+        long used = refilledAt == null ? 0 : Math.max(0, refilledAt - now);
+        return now + PAUSE_NANOS + Math.min(used, allowanceNanos - 2 * PAUSE_NANOS + RECENT_NANOS);
     }
 
     private long userOf(Guess guess) {

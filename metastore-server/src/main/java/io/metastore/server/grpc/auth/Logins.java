@@ -105,22 +105,22 @@ final class Logins {
             return CompletableFuture.failedFuture(EtcdError.NO_PASSWORD_USER.exception());
         }
         Guess guess = new Guess(name, password, auth.revision());
-        CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        CompletableFuture<Boolean> underWay = comparing.putIfAbsent(guess, answer);
-        if (underWay != null) {
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        CompletableFuture<Boolean> inFlight = comparing.putIfAbsent(guess, result);
+        if (inFlight != null) {
             return name.length() <= LONGEST_SHARED_NAME && companions.tryAcquire()
-                    ? underWay.whenComplete((right, failure) -> companions.release())
+                    ? inFlight.whenComplete((right, failure) -> companions.release())
                     : CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         compare(user, password).whenComplete((right, failure) -> {
             comparing.remove(guess);
             if (failure == null) {
-                answer.complete(right);
+                result.complete(right);
             } else {
-                answer.completeExceptionally(failure);
+                result.completeExceptionally(failure);
             }
         });
-        return answer;
+        return result;
     }
 
     private CompletableFuture<Boolean> compare(Optional<User> user, String password) {

@@ -93,16 +93,16 @@ final class LocalClient {
     }
 
     private <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
-        CompletableFuture<R> answer = new CompletableFuture<>();
+        CompletableFuture<R> result = new CompletableFuture<>();
         StreamObserver<R> observer = new StreamObserver<>() {
             @Override
             public void onNext(R response) {
-                answer.complete(response);
+                result.complete(response);
             }
 
             @Override
             public void onError(Throwable failure) {
-                answer.completeExceptionally(failureOf(Status.fromThrowable(failure)));
+                result.completeExceptionally(failureOf(Status.fromThrowable(failure)));
             }
 
             @Override
@@ -110,7 +110,7 @@ final class LocalClient {
         };
         Context.ROOT.run(
                 () -> ClientCalls.asyncUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request, observer));
-        return answer;
+        return result;
     }
 
     /**

@@ -54,10 +54,10 @@ final class ObserveStream {
     void start() {
         client.setOnCancelHandler(() -> turn.execute(this::stop));
         client.setOnReadyHandler(() -> turn.execute(this::readOn));
-        turn.execute(this::ask);
+        turn.execute(this::readLeader);
     }
 
-    private void ask() {
+    private void readLeader() {
         member.range(LockWaiter.first(name))
                 .whenComplete((found, failure) -> turn.execute(() -> {
                     if (failure != null) {
@@ -102,7 +102,7 @@ final class ObserveStream {
     }
 
     private void follow(ResponseHeader header, KeyValue leader) {
-        tell(header, leader);
+        sendLeader(header, leader);
         watch(
                 WatchCreateRequest.newBuilder().setKey(leader.getKey()).setStartRevision(header.getRevision() + 1),
                 this::followed);
@@ -112,15 +112,15 @@ final class ObserveStream {
         for (Event event : response.getEventsList()) {
             if (event.getType() == Event.EventType.DELETE) {
                 closeWatch();
-                ask();
+                readLeader();
                 return;
             }
-            tell(response.getHeader(), event.getKv());
+            sendLeader(response.getHeader(), event.getKv());
         }
         readOn();
     }
 
-    private void tell(ResponseHeader header, KeyValue leader) {
+    private void sendLeader(ResponseHeader header, KeyValue leader) {
         client.onNext(
                 LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
     }

@@ -73,8 +73,8 @@ public final class AuditInterceptor implements ServerInterceptor {
 
         @Override
         public void sendMessage(R message) {
-            if (!staysOpen && message instanceof Message answer) {
-                record.answer(answer);
+            if (!staysOpen && message instanceof Message response) {
+                record.answer(response);
             }
             super.sendMessage(message);
         }

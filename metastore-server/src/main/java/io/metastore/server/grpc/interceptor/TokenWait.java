@@ -49,9 +49,7 @@ public final class TokenWait implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         String token = Credentials.of(call, headers).token();
-        if (token == null
-                || SimpleTokens.entryOf(token) <= appliedIndex.getAsLong()
-                || isAnsweredWithoutIt(call, headers)) {
+        if (token == null || SimpleTokens.entryOf(token) <= appliedIndex.getAsLong() || canSkipWait(call, headers)) {
             return next.startCall(call, headers);
         }
         HeldCall<Q> held = new HeldCall<>();
@@ -64,7 +62,7 @@ public final class TokenWait implements ServerInterceptor {
     /**
      * Some methods need no token, and require-leader calls fail immediately if there is no leader.
      */
-    private boolean isAnsweredWithoutIt(ServerCall<?, ?> call, Metadata headers) {
+    private boolean canSkipWait(ServerCall<?, ?> call, Metadata headers) {
         return AccessRule.of(call.getMethodDescriptor().getFullMethodName()) == AccessRule.OPEN
                 || (CallChecks.needsLeader(headers) && !leader.leaderKnown());
     }
@@ -90,7 +88,7 @@ public final class TokenWait implements ServerInterceptor {
             });
         }
 
-        private void tell(Consumer<ServerCall.Listener<Q>> event) {
+        private void dispatch(Consumer<ServerCall.Listener<Q>> event) {
             turn.execute(() -> {
                 ServerCall.Listener<Q> begun = service;
                 if (begun == null) {
@@ -103,27 +101,27 @@ public final class TokenWait implements ServerInterceptor {
 
         @Override
         public void onMessage(Q request) {
-            tell(begun -> begun.onMessage(request));
+            dispatch(begun -> begun.onMessage(request));
         }
 
         @Override
         public void onHalfClose() {
-            tell(ServerCall.Listener::onHalfClose);
+            dispatch(ServerCall.Listener::onHalfClose);
         }
 
         @Override
         public void onCancel() {
-            tell(ServerCall.Listener::onCancel);
+            dispatch(ServerCall.Listener::onCancel);
         }
 
         @Override
         public void onComplete() {
-            tell(ServerCall.Listener::onComplete);
+            dispatch(ServerCall.Listener::onComplete);
         }
 
         @Override
         public void onReady() {
-            tell(ServerCall.Listener::onReady);
+            dispatch(ServerCall.Listener::onReady);
         }
     }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangeChunks {
     private static final int FIRST_KEYS = 10;
-    private static final int MOST_KEYS = 1 << 20;
+    private static final int MAX_KEYS = 1 << 20;
 
     private final MvccStore store;
     private final RangeQuery query;
@@ -52,7 +52,7 @@ final class RangeChunks {
         next = page.next();
         long bytes = page.body().size();
         if (bytes < targetBytes / 2) {
-            keys = Math.min(keys, MOST_KEYS / 2) * 2;
+            keys = Math.min(keys, MAX_KEYS / 2) * 2;
         } else if (bytes > targetBytes * 2L) {
             keys = Math.max(keys / 2, 1);
         }

@@ -179,13 +179,13 @@ public final class RangeStreamCalls {
                 end(rejection);
                 return;
             }
-            RangeRequest whole = requireNonNull(received.message());
+            RangeRequest original = requireNonNull(received.message());
             if (CallChecks.needsLeader(metadata)) {
                 leader.watch(this);
             }
             try {
-                TxnChecks.check(whole);
-                RangeQuery checked = RangeQuery.fromRequest(whole);
+                TxnChecks.check(original);
+                RangeQuery checked = RangeQuery.fromRequest(original);
                 if (!checked.isKeyOrdered()) {
                     throw EtcdError.RANGE_STREAM_SORTED.exception();
                 }
@@ -195,14 +195,14 @@ public final class RangeStreamCalls {
                 query = checked;
                 Runnable start = () -> {
                     try {
-                        check(whole);
+                        check(original);
                     } catch (RuntimeException refusal) {
                         end(GrpcErrors.statusOf(refusal));
                         return;
                     }
                     awaitMemory();
                 };
-                if (whole.getSerializable()) {
+                if (original.getSerializable()) {
                     start.run();
                 } else {
                     gate.linearizable(start, why -> end(GrpcErrors.statusOf(why)));
@@ -228,11 +228,11 @@ public final class RangeStreamCalls {
         /**
          * Authorizes the caller for the whole stream. Whether permissions have changed meanwhile is checked at its end.
          */
-        private void check(RangeRequest asked) {
+        private void check(RangeRequest rangeRequest) {
             AuthState auth = access.state();
             if (auth.enabled()) {
                 Caller found = access.callerOf(Credentials.of(call, metadata), auth);
-                Access.require(new CommandAccess(auth, found, lease -> List.of()).refusal(asked));
+                Access.require(new CommandAccess(auth, found, lease -> List.of()).refusal(rangeRequest));
                 caller = found;
             }
         }
@@ -313,10 +313,10 @@ public final class RangeStreamCalls {
 
         private void step() {
             try {
-                RangeQuery whole = query;
-                if (whole != null) {
+                RangeQuery original = query;
+                if (original != null) {
                     RangeChunks begun = parts;
-                    send(begun == null ? begin(whole) : begun);
+                    send(begun == null ? begin(original) : begun);
                 }
             } catch (RuntimeException failure) {
                 end(GrpcErrors.statusOf(failure));
@@ -328,9 +328,9 @@ public final class RangeStreamCalls {
             goOn();
         }
 
-        private RangeChunks begin(RangeQuery asked) {
+        private RangeChunks begin(RangeQuery rangeRequest) {
             headerRevision = store.currentRevision();
-            RangeQuery pinned = asked.revision() > 0 ? asked : asked.atRevision(headerRevision);
+            RangeQuery pinned = rangeRequest.revision() > 0 ? rangeRequest : rangeRequest.atRevision(headerRevision);
             RangeChunks begun = new RangeChunks(store, pinned, targetBytes);
             parts = begun;
             return begun;

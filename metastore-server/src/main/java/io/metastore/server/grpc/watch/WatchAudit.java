@@ -22,7 +22,7 @@ final class WatchAudit {
     private final Auditor auditor;
     private final Credentials credentials;
     private final AuditRecord stream;
-    private final Queue<AuditRecord> asked = new ArrayDeque<>();
+    private final Queue<AuditRecord> pending = new ArrayDeque<>();
     private final Map<Long, AuditRecord> watches = new HashMap<>();
 
     WatchAudit(Auditor auditor, ServerCall<?, ?> call, Metadata headers) {
@@ -38,7 +38,7 @@ final class WatchAudit {
     void asked(WatchCreateRequest request) {
         AuditRecord create = stream.part("create").request(request);
         auditor.identify(create, credentials);
-        asked.add(create);
+        pending.add(create);
     }
 
     /**
@@ -46,7 +46,7 @@ final class WatchAudit {
      */
     void answered(WatchReply reply) {
         if (reply.isCreated()) {
-            AuditRecord create = asked.poll();
+            AuditRecord create = pending.poll();
             if (create != null) {
                 if (!reply.isCanceled() && create.request() instanceof WatchCreateRequest request) {
                     watches.put(reply.watchId(), create.part("cancel").request(request));
@@ -72,8 +72,8 @@ final class WatchAudit {
      * Records only the first close status. Pending requests get the same status.
      */
     void closed(Status.Code code) {
-        asked.forEach(create -> create.end(code));
-        asked.clear();
+        pending.forEach(create -> create.end(code));
+        pending.clear();
         stream.end(code);
     }
 }

@@ -211,10 +211,10 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         long interval = parts.progressInterval().toNanos();
         long jitter = ThreadLocalRandom.current().nextLong(interval * PROGRESS_JITTER_PERCENT / 100 + 1);
         return timer.scheduleAtFixedRate(
-                () -> onLane(this::tellProgress), interval + jitter, interval + jitter, TimeUnit.NANOSECONDS);
+                () -> onLane(this::notifyProgress), interval + jitter, interval + jitter, TimeUnit.NANOSECONDS);
     }
 
-    private void tellProgress() {
+    private void notifyProgress() {
         if (!closed && watches != null) {
             watches.progressTick();
         }

@@ -63,9 +63,9 @@ public final class GrpcErrors {
      * after decompression. The text differs for streams.
      */
     public static Status unreadable(MethodType type, Exception failure) {
-        if (failure instanceof StatusRuntimeException told
-                && told.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-            return told.getStatus();
+        if (failure instanceof StatusRuntimeException statusFailure
+                && statusFailure.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+            return statusFailure.getStatus();
         }
         Throwable cause =
                 failure instanceof RuntimeException && failure.getCause() != null ? failure.getCause() : failure;

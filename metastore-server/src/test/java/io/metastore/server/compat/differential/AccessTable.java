@@ -44,8 +44,8 @@ final class AccessTable {
     private static final List<String> CALLERS = List.of("nobody", "garbage", "expired", "no-role", "other-keys", ADMIN);
 
     /**
-     * Calls that would crash etcd, break its quorum, invalidate the table or never return. All but the last have
-     * another row.
+     * Calls that are skipped for administrators, because they would crash etcd, break its quorum, invalidate the table
+     * or never return. Other rows cover all of these methods except Observe.
      */
     private static final List<String> NOT_FOR_ADMIN = List.of("Alarm", "MemberAdd", "AuthDisable", "Observe");
 

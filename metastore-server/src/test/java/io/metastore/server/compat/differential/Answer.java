@@ -33,13 +33,13 @@ record Answer(List<Message> messages, Status.Code code, String text) {
 
     @Override
     public String toString() {
-        String said = messages.stream()
+        String rendered = messages.stream()
                 .map(message -> "{"
                         + TextFormat.printer()
                                 .emittingSingleLine(true)
                                 .printToString(message)
                                 .strip() + "}")
                 .collect(Collectors.joining(" "));
-        return Rpc.abbreviate(said) + (isOk() ? "" : " " + code + " \"" + text + "\"");
+        return Rpc.abbreviate(rendered) + (isOk() ? "" : " " + code + " \"" + text + "\"");
     }
 }

@@ -31,7 +31,7 @@ final class AuthGenerator {
     private static final String[] USERS = {"root", "u1", "u2", "u3"};
     private static final String[] ROLES = {"root", "r1", "r2", "r3"};
     private static final String[] PASSWORDS = {"p", "q"};
-    private static final int MOST_PERMISSIONS = 12;
+    private static final int MAX_PERMISSIONS = 12;
 
     private final Random random;
     private final AuthRun users;
@@ -55,7 +55,7 @@ final class AuthGenerator {
         } else if (choice < 45) {
             manage(random.nextInt(4) > 0 ? "root" : caller());
         } else if (choice < 55) {
-            look(caller());
+            query(caller());
         } else if (choice < 60) {
             users.watch(caller(), requests.watch());
         } else if (choice < 65) {
@@ -184,7 +184,7 @@ final class AuthGenerator {
 
     /** No more to one role than etcd keeps in a fixed order: {@link KnownDifference#PERMISSIONS_OF_EQUAL_KEYS}. */
     private void grant(String caller, String role) {
-        if (granted.getOrDefault(role, 0) < MOST_PERMISSIONS) {
+        if (granted.getOrDefault(role, 0) < MAX_PERMISSIONS) {
             if (users.call(caller, AuthGrpc.getRoleGrantPermissionMethod(), grant(role))
                     .isOk()) {
                 granted.merge(role, 1, Integer::sum);
@@ -212,7 +212,7 @@ final class AuthGenerator {
                 .build();
     }
 
-    private void look(String caller) {
+    private void query(String caller) {
         switch (random.nextInt(5)) {
             case 0 ->
                 users.call(

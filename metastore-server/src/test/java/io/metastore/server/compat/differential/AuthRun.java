@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
 /** Calls with users: each side has its own tokens for them. */
 final class AuthRun {
     static final String NOBODY = "";
-    /** Not of the form of any token, so that no server waits for the log entry that it might be from. */
+    /** A malformed token. A well-formed one could make the server wait for the log index in it. */
     static final String GARBAGE = "garbage";
 
     private static final Set<String> REFUSED_TOKENS =

@@ -50,7 +50,7 @@ class DifferentialIT {
     Path directory;
 
     @AfterAll
-    static void tell() {
+    static void printSummary() {
         System.out.printf("differential: requests answered alike%n%s%n", TALLY);
     }
 

@@ -49,7 +49,7 @@ final class Generator {
         return watch != null ? watch : new Step.Call(request(knowledge));
     }
 
-    /** Rare things, most of them several calls long. */
+    /** Chooses an infrequent scenario. Most consist of several calls. */
     Step rarity() {
         return switch (random.nextInt(8)) {
             case 0 -> new Step.Play(Step.Episode.FRAGMENTS);

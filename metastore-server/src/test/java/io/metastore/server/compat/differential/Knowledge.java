@@ -127,7 +127,7 @@ final class Knowledge {
         leases.replaceAll((id, lease) -> known(lease.ttlSeconds));
     }
 
-    /** How many seconds the two sides may differ in what is left of a lease. */
+    /** The tolerance, in seconds, between the remaining TTLs that the two servers report. */
     long blurSeconds() {
         return CALL_BLUR.plus(restartBlur).toSeconds() + 1;
     }

@@ -239,7 +239,7 @@ enum KnownDifference {
                 .clearErrors();
         String own = "memberID:" + Long.toUnsignedString(self.memberId());
         status.getErrorsList().stream()
-                // How many blanks stand between the fields varies with etcd's build, on purpose.
+                // Go's protobuf deliberately varies the spacing between fields in each build.
                 .map(error -> error.strip().replaceAll(" +", " ").replace(own, "memberID:1"))
                 .sorted()
                 .forEach(masked::addErrors);

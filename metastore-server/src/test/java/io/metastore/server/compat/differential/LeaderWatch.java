@@ -20,16 +20,16 @@ final class LeaderWatch {
     private final String name;
     private final Side first;
     private final Side second;
-    private final BlockingQueue<Message> toldByFirst;
-    private final BlockingQueue<Message> toldBySecond;
+    private final BlockingQueue<Message> fromFirst;
+    private final BlockingQueue<Message> fromSecond;
     private @Nullable KeyValue seen;
 
     LeaderWatch(String name, Side first, Side second) {
         this.name = name;
         this.first = first;
         this.second = second;
-        this.toldByFirst = observe(first, name);
-        this.toldBySecond = observe(second, name);
+        this.fromFirst = observe(first, name);
+        this.fromSecond = observe(second, name);
     }
 
     String name() {
@@ -43,22 +43,24 @@ final class LeaderWatch {
     }
 
     /** Returns each side's responses up to the one that names this leader. */
-    List<Answer> toldUpTo(KeyValue leader, Duration bound) {
+    List<Answer> receivedUpTo(KeyValue leader, Duration bound) {
         seen = leader;
-        return List.of(toldUpTo(leader, first, toldByFirst, bound), toldUpTo(leader, second, toldBySecond, bound));
+        return List.of(receivedUpTo(leader, first, fromFirst, bound), receivedUpTo(leader, second, fromSecond, bound));
     }
 
-    private static Answer toldUpTo(KeyValue leader, Side side, BlockingQueue<Message> queue, Duration bound) {
-        List<Message> told = new ArrayList<>();
+    private static Answer receivedUpTo(KeyValue leader, Side side, BlockingQueue<Message> queue, Duration bound) {
+        List<Message> received = new ArrayList<>();
         try {
             do {
                 Message next = queue.poll(bound.toSeconds(), TimeUnit.SECONDS);
                 if (next == null) {
                     throw new Difference("%s does not tell observers of %s".formatted(side.name(), leader));
                 }
-                told.add(next);
-            } while (!((LeaderResponse) told.get(told.size() - 1)).getKv().equals(leader));
-            return Answer.of(told, Status.OK);
+                received.add(next);
+            } while (!((LeaderResponse) received.get(received.size() - 1))
+                    .getKv()
+                    .equals(leader));
+            return Answer.of(received, Status.OK);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new AssertionError(interrupted);
@@ -66,13 +68,13 @@ final class LeaderWatch {
     }
 
     private static BlockingQueue<Message> observe(Side side, String name) {
-        BlockingQueue<Message> told = new LinkedBlockingQueue<>();
+        BlockingQueue<Message> received = new LinkedBlockingQueue<>();
         LeaderRequest request =
                 LeaderRequest.newBuilder().setName(Keys.utf8(name)).build();
         ElectionGrpc.newStub(side.channel()).observe(request, new StreamObserver<>() {
             @Override
             public void onNext(LeaderResponse response) {
-                told.add(response);
+                received.add(response);
             }
 
             @Override
@@ -81,6 +83,6 @@ final class LeaderWatch {
             @Override
             public void onCompleted() {}
         });
-        return told;
+        return received;
     }
 }

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 final class LockStep {
 
     private static final int BARRIER_EVERY = 250;
-    private static final int TOLD_EVERY = 10_000;
+    private static final int PROGRESS_EVERY = 10_000;
     private static final int REMEMBERED_STEPS = 40;
     /** The number of differences to continue past, for debugging. The run still fails. */
     private static final int TOLERATED = Integer.getInteger("differential.tolerate", 0);
@@ -76,7 +76,7 @@ final class LockStep {
                 if (steps % BARRIER_EVERY == 0 && !knowledge.alarmed()) {
                     mix.barrier(fence());
                 }
-                if (steps % TOLD_EVERY == 0) {
+                if (steps % PROGRESS_EVERY == 0) {
                     System.out.printf("step %d of %d, revision %d%n", steps, requests, knowledge.revision());
                 }
             }

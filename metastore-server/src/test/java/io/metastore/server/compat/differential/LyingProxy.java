@@ -41,7 +41,7 @@ final class LyingProxy implements AutoCloseable {
     private final Lie lie;
     private final int every;
     private final AtomicInteger occasions = new AtomicInteger();
-    private final AtomicInteger told = new AtomicInteger();
+    private final AtomicInteger altered = new AtomicInteger();
     private final Server server;
     private final String name;
 
@@ -68,7 +68,7 @@ final class LyingProxy implements AutoCloseable {
 
     /** Returns the number of altered responses. */
     int told() {
-        return told.get();
+        return altered.get();
     }
 
     @Override
@@ -140,7 +140,7 @@ final class LyingProxy implements AutoCloseable {
     private boolean occasion(boolean applies) {
         boolean now = applies && occasions.incrementAndGet() % every == 0;
         if (now) {
-            told.incrementAndGet();
+            altered.incrementAndGet();
         }
         return now;
     }

@@ -71,7 +71,7 @@ final class MaintenanceGenerator {
                 .build();
     }
 
-    /** Changes that are refused: the cluster stays what it is. */
+    /** Returns a membership request that leaves the cluster unchanged. */
     private Rpc member() {
         long nobody = 1 + random.nextInt(9);
         return switch (random.nextInt(5)) {

@@ -72,9 +72,9 @@ final class QueueGenerator {
         } else if (choice < 81) {
             run.call(Rpc.of(ElectionGrpc.getResignMethod(), resign(name)));
         } else if (choice < 88) {
-            LeaderRequest who =
+            LeaderRequest leaderRequest =
                     LeaderRequest.newBuilder().setName(Keys.utf8(name)).build();
-            run.call(Rpc.of(ElectionGrpc.getLeaderMethod(), who));
+            run.call(Rpc.of(ElectionGrpc.getLeaderMethod(), leaderRequest));
         } else if (choice < 92) {
             long lease = anyLease();
             revoke(lease);

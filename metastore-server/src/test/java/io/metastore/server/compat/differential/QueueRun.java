@@ -27,7 +27,7 @@ final class QueueRun {
     static final String[] NAMES = {"l", "", "e/f"};
 
     private static final Duration BOUND = Duration.ofSeconds(20);
-    private static final int MOST_WAITING = 6;
+    private static final int MAX_WAITING = 6;
 
     private final LockStep run;
     private final List<Waiting> waiting = new ArrayList<>();
@@ -75,7 +75,7 @@ final class QueueRun {
             run.call(rpc);
             return;
         }
-        if (waiting.size() >= MOST_WAITING) {
+        if (waiting.size() >= MAX_WAITING) {
             return;
         }
         run.remember("begin " + rpc);
@@ -152,8 +152,8 @@ final class QueueRun {
     private void seesLeader(LeaderWatch observer, KeyValue leader) {
         LeaderRequest request =
                 LeaderRequest.newBuilder().setName(Keys.utf8(observer.name())).build();
-        List<Answer> told = observer.toldUpTo(leader, BOUND);
-        run.compareAnswers(Rpc.of(ElectionGrpc.getObserveMethod(), request), told.get(0), told.get(1));
+        List<Answer> received = observer.receivedUpTo(leader, BOUND);
+        run.compareAnswers(Rpc.of(ElectionGrpc.getObserveMethod(), request), received.get(0), received.get(1));
     }
 
     private static Optional<KeyValue> in(List<KeyValue> queue, ByteString key) {

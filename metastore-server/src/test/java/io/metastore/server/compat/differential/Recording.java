@@ -63,7 +63,7 @@ final class Recording {
         return breach;
     }
 
-    /** From here on the watch follows live: each response holds the events of one revision and bears that revision. */
+    /** Marks the watch as synced: each later response has the events of one revision, which its header reports. */
     void settle() {
         settled = cancels.isEmpty() && request.getStartRevision() <= lastRevisionKnown();
     }

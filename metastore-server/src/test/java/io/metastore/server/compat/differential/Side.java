@@ -87,7 +87,7 @@ final class Side implements AutoCloseable {
         }
     }
 
-    /** What the process logged last, to explain a difference. */
+    /** The last lines of the server's log, for failure messages. */
     String logTail() {
         return member.logTail();
     }

@@ -2,7 +2,7 @@ package io.metastore.server.compat.differential;
 
 import io.metastore.api.rpc.WatchCreateRequest;
 
-/** The next thing to do on both sides. */
+/** An action to run on both servers. */
 sealed interface Step {
 
     record Call(Rpc rpc) implements Step {

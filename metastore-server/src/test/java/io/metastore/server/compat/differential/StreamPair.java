@@ -160,7 +160,7 @@ final class StreamPair {
         check(second, secondSide);
     }
 
-    /** Waits until each watch that asked for it got one more progress response, of this revision. */
+    /** Waits until each watch with progress_notify has received another notification at this revision. */
     void awaitPeriodicProgress(long revision) {
         List<Integer> before = progressCounts(first);
         List<Integer> beforeSecond = progressCounts(second);

@@ -66,7 +66,7 @@ final class UserRequests {
     }
 
     /** Returns a non-empty range for a request; see {@link KnownDifference#PERMISSION_FOR_NO_KEYS}. */
-    private Keys.Range askedRange() {
+    private Keys.Range requestedRange() {
         Keys.Range range = range();
         boolean isEmpty = !range.end().isEmpty()
                 && !range.end().equals(Keys.ZERO)
@@ -85,7 +85,7 @@ final class UserRequests {
     }
 
     WatchCreateRequest watch() {
-        Keys.Range range = askedRange();
+        Keys.Range range = requestedRange();
         return WatchCreateRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
@@ -100,7 +100,7 @@ final class UserRequests {
     }
 
     private RangeRequest get() {
-        Keys.Range range = askedRange();
+        Keys.Range range = requestedRange();
         return RangeRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
@@ -109,7 +109,7 @@ final class UserRequests {
     }
 
     private DeleteRangeRequest delete() {
-        Keys.Range range = askedRange();
+        Keys.Range range = requestedRange();
         return DeleteRangeRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
@@ -120,7 +120,7 @@ final class UserRequests {
     private TxnRequest txn(int depth) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         if (random.nextBoolean()) {
-            Keys.Range range = askedRange();
+            Keys.Range range = requestedRange();
             txn.addCompare(Compare.newBuilder()
                     .setKey(range.key())
                     .setRangeEnd(range.end())

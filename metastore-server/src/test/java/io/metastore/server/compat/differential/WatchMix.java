@@ -16,7 +16,7 @@ final class WatchMix {
         return streams.stream().mapToInt(StreamPair::live).sum();
     }
 
-    /** The newest revision that a watch was asked to start from. */
+    /** The highest start revision of any watch. */
     long latestStart() {
         return streams.stream().mapToLong(StreamPair::latestStart).max().orElse(0);
     }

@@ -24,7 +24,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
 
     private static final long EVERY_WATCHER = -1;
 
-    private final Queue<WatchCreateRequest> asked = new ArrayDeque<>();
+    private final Queue<WatchCreateRequest> pendingCreates = new ArrayDeque<>();
     private final List<WatchResponse> createAnswers = new ArrayList<>();
     private final List<Recording> recordings = new ArrayList<>();
     private final Map<Long, Recording> open = new HashMap<>();
@@ -54,7 +54,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     synchronized void create(WatchCreateRequest request) {
-        asked.add(request);
+        pendingCreates.add(request);
         send(WatchRequest.newBuilder().setCreateRequest(request).build());
     }
 
@@ -175,7 +175,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     private void recordCreated(WatchResponse response) {
-        WatchCreateRequest request = asked.poll();
+        WatchCreateRequest request = pendingCreates.poll();
         createAnswers.add(response);
         if (request == null) {
             note("a created response that was not asked for: " + response);

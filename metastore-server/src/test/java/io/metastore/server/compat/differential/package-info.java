@@ -1,6 +1,6 @@
 /**
  * The differential run: one seeded stream of requests goes to two servers in lock-step, beside concurrent watches, and
- * whatever the two say is compared.
+ * their responses are compared.
  *
  * <p>{@link io.metastore.server.compat.differential.Generator} chooses the next
  * {@link io.metastore.server.compat.differential.Step} from the seed and from what the answers taught so far

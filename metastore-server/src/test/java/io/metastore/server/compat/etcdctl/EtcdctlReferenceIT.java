@@ -4,7 +4,7 @@ import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 import org.junit.jupiter.api.Tag;
 
-/** etcdctl cannot tell one etcd from another: otherwise the contract asks for more than etcd itself gives. */
+/** Runs the contract between two etcd servers, to prove that it requires no more than etcd guarantees. */
 @Tag("slow")
 class EtcdctlReferenceIT extends EtcdctlContract {
 

@@ -25,7 +25,7 @@ final class Shell {
 
     private static final Pattern MEMBER_ADDED = Pattern.compile("Member +([0-9a-f]+) added ");
 
-    /** A character that tables are drawn with, U+2500 to U+253F, by its bytes: what is printed need not be text. */
+    /** Matches a box-drawing character (U+2500 to U+253F) as UTF-8 bytes, because the output may be binary. */
     private static final String BOX = "\u00e2\u0094[\u0080-\u00bf]";
 
     private final Etcdctl etcdctl;
@@ -116,11 +116,11 @@ final class Shell {
                         "(?m)^(<endpoint>, <member-hex>, )3\\.7\\.\\d+, ([^,]*), [^,]*, [^,]*, [^,]*, ([^,]*, [^,]*, [^,]*),"
                                 + " \\d+, \\d+, \\d+,",
                         "$1#, $2, #, #, #, $3, #, #, #,")
-                // endpoint status, table: the same columns, and what is left is as wide as it was
+                // endpoint status, table: mask the whole row, because the column widths depend on the values
                 .replaceAll("(?m)^\\| +<endpoint> \\|.*\\|$", "| status |"));
     }
 
-    /** Such as "took 3.4ms", "took = 3.4ms" and "took":"3.4ms". Below a millisecond the unit is two bytes and an s. */
+    /** Such as "took 3.4ms", "took = 3.4ms" and "took":"3.4ms". The micro sign is two bytes in UTF-8. */
     static String withoutDurations(String printed) {
         return printed.replaceAll("took( = |\":\"| )[0-9.\u00c2\u00b5mns]+", "took$1#");
     }

@@ -25,18 +25,18 @@ final class GatewayPair implements AutoCloseable {
 
     /** Fails unless the responses match, and returns etcd's. In a header, {@code <u>} stands for user u's token. */
     RawHttp.Answer compare(Request request) throws IOException {
-        return ask(request).etcds();
+        return sendToBoth(request).etcds();
     }
 
     void logIn(String user, String password) throws IOException {
-        Both answers = ask(Request.post(
+        Both answers = sendToBoth(Request.post(
                 "/v3/auth/authenticate", "{\"name\":\"%s\",\"password\":\"%s\"}".formatted(user, password)));
         if (answers.etcds().status() == 200) {
             logins.put(user, answers);
         }
     }
 
-    private Both ask(Request request) throws IOException {
+    private Both sendToBoth(Request request) throws IOException {
         Both answers;
         // Use a new connection: etcd silently closes some connections and terminates some bodies twice.
         try (RawHttp http = new RawHttp(etcd)) {

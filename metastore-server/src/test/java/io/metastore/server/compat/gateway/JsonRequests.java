@@ -232,7 +232,7 @@ final class JsonRequests {
         };
     }
 
-    /** Changes of the cluster that are refused: it stays what it is. */
+    /** Returns a membership request that leaves the cluster unchanged. */
     private Request member() {
         String method = pick("add", "remove", "promote", "update");
         String id = field("ID", number(nobody()));

@@ -33,7 +33,7 @@ class GoDurationTest {
     }
 
     @Test
-    void theLongestFitsSixtyThreeBits() {
+    void maximumIsLongMaxValueNanoseconds() {
         assertThat(GoDuration.parse(Long.MAX_VALUE + "ns")).contains(Duration.ofNanos(Long.MAX_VALUE));
     }
 }

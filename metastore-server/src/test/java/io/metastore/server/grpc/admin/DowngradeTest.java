@@ -34,13 +34,14 @@ class DowngradeTest {
     @Test
     void aDowngradeLowersTheVersionsUntilItIsCancelled() throws Exception {
         try (EmbeddedMember member = EmbeddedMember.start(directory, StorageEngine.ROCKSDB)) {
-            assertThat(ask(member, VALIDATE, "3.6").getVersion()).isEqualTo("3.7");
-            assertThat(ask(member, VALIDATE, "3.6").getHeader().getRevision()).isOne();
+            assertThat(downgrade(member, VALIDATE, "3.6").getVersion()).isEqualTo("3.7");
+            assertThat(downgrade(member, VALIDATE, "3.6").getHeader().getRevision())
+                    .isOne();
             refuses(member, VALIDATE, "v3.6", EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT);
             refuses(member, ENABLE, "", EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT);
             refuses(member, VALIDATE, "3.7", EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
             refuses(member, ENABLE, "3.5", EtcdError.INVALID_DOWNGRADE_TARGET_VERSION);
-            assertThat(ask(member, CANCEL, "").getVersion()).isEqualTo("3.7");
+            assertThat(downgrade(member, CANCEL, "").getVersion()).isEqualTo("3.7");
             assertThatThrownBy(() -> stub(member)
                             .downgrade(DowngradeRequest.newBuilder()
                                     .setActionValue(7)
@@ -48,7 +49,7 @@ class DowngradeTest {
                     .hasMessageContaining(EtcdError.UNKNOWN_METHOD.text());
             assertThat(status(member).getDowngradeInfo().getEnabled()).isFalse();
 
-            assertThat(ask(member, ENABLE, "3.6.4").getVersion()).isEqualTo("3.7");
+            assertThat(downgrade(member, ENABLE, "3.6.4").getVersion()).isEqualTo("3.7");
             assertThat(status(member).getDowngradeInfo().getEnabled()).isTrue();
             assertThat(status(member).getDowngradeInfo().getTargetVersion()).isEqualTo("3.6.0");
             awaitStorageVersion(member, "3.6.0");
@@ -63,7 +64,7 @@ class DowngradeTest {
         try (EmbeddedMember again = EmbeddedMember.start(directory, StorageEngine.ROCKSDB)) {
             assertThat(status(again).getStorageVersion()).isEqualTo("3.6.0");
             assertThat(status(again).getDowngradeInfo().getTargetVersion()).isEqualTo("3.6.0");
-            assertThat(ask(again, CANCEL, "").getVersion()).isEqualTo("3.6");
+            assertThat(downgrade(again, CANCEL, "").getVersion()).isEqualTo("3.6");
             assertThat(status(again).getDowngradeInfo().getTargetVersion()).isEmpty();
             awaitStorageVersion(again, "3.7.0");
         }
@@ -76,10 +77,10 @@ class DowngradeTest {
     }
 
     private static void refuses(EmbeddedMember member, DowngradeAction action, String version, EtcdError error) {
-        assertThatThrownBy(() -> ask(member, action, version)).hasMessageContaining(error.text());
+        assertThatThrownBy(() -> downgrade(member, action, version)).hasMessageContaining(error.text());
     }
 
-    private static DowngradeResponse ask(EmbeddedMember member, DowngradeAction action, String version) {
+    private static DowngradeResponse downgrade(EmbeddedMember member, DowngradeAction action, String version) {
         return stub(member)
                 .downgrade(DowngradeRequest.newBuilder()
                         .setAction(action)

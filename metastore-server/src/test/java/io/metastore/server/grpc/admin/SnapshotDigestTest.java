@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(10)
 class SnapshotDigestTest {
-    private final Queue<Runnable> asked = new ArrayDeque<>();
+    private final Queue<Runnable> scheduled = new ArrayDeque<>();
     private final AtomicLong appliedIndex = new AtomicLong();
-    private final SnapshotDigest digest = new SnapshotDigest(asked::add, appliedIndex::get);
+    private final SnapshotDigest digest = new SnapshotDigest(scheduled::add, appliedIndex::get);
 
     private static byte[] part(int number) {
         byte[] bytes = new byte[1000];
@@ -35,15 +35,15 @@ class SnapshotDigestTest {
         digest.update(part(1));
         digest.update(part(2));
         assertThat(digest.isBusy()).isTrue();
-        asked.remove().run();
+        scheduled.remove().run();
         assertThat(digest.isBusy()).isFalse();
 
         digest.update(part(3));
         digest.update(part(4));
-        assertThat(asked).as("one is enough, however late it comes").hasSize(1);
+        assertThat(scheduled).as("one is enough, however late it comes").hasSize(1);
 
         assertThat(digest.digest()).isEqualTo(sha256OfParts(4));
-        asked.remove().run();
+        scheduled.remove().run();
     }
 
     @Test
@@ -54,7 +54,7 @@ class SnapshotDigestTest {
             assertThat(digest.isBusy()).isFalse();
         }
 
-        assertThat(asked).isEmpty();
+        assertThat(scheduled).isEmpty();
         assertThat(digest.digest()).isEqualTo(sha256OfParts(3));
     }
 }

@@ -80,9 +80,9 @@ import org.slf4j.LoggerFactory;
 @Tag("member")
 class AuthServiceTest {
     private static final Duration BOUND = Duration.ofSeconds(10);
-    private static final String DENIED = said(EtcdError.PERMISSION_DENIED);
-    private static final String NOBODY = said(EtcdError.USER_EMPTY);
-    private static final String BAD_TOKEN = said(EtcdError.INVALID_AUTH_TOKEN);
+    private static final String DENIED = errorText(EtcdError.PERMISSION_DENIED);
+    private static final String NOBODY = errorText(EtcdError.USER_EMPTY);
+    private static final String BAD_TOKEN = errorText(EtcdError.INVALID_AUTH_TOKEN);
 
     @TempDir
     Path directory;
@@ -108,7 +108,7 @@ class AuthServiceTest {
         member.close();
     }
 
-    private static String said(EtcdError error) {
+    private static String errorText(EtcdError error) {
         return error.code() + ": " + error.text();
     }
 
@@ -118,7 +118,7 @@ class AuthServiceTest {
 
         assertThat(failure(() -> put(users.anonymous(), "z"))).isEqualTo("OK");
         assertThat(failure(() -> put(users.as("garbage"), "z"))).isEqualTo("OK");
-        assertThat(failure(() -> users.token("root", ROOT_PASSWORD))).isEqualTo(said(EtcdError.AUTH_NOT_ENABLED));
+        assertThat(failure(() -> users.token("root", ROOT_PASSWORD))).isEqualTo(errorText(EtcdError.AUTH_NOT_ENABLED));
     }
 
     @Test
@@ -129,7 +129,7 @@ class AuthServiceTest {
                 MemberAddRequest.newBuilder().addPeerURLs("http://127.0.0.1:1").build();
 
         assertThat(failure(() -> anybody.memberAdd(MemberAddRequest.getDefaultInstance())))
-                .isEqualTo(said(EtcdError.MEMBER_BAD_URLS));
+                .isEqualTo(errorText(EtcdError.MEMBER_BAD_URLS));
         assertThat(failure(() -> anybody.memberAdd(valid))).isEqualTo(NOBODY);
         assertThat(failure(() -> ClusterGrpc.newBlockingStub(users.alice()).memberAdd(valid)))
                 .isEqualTo(DENIED);
@@ -168,9 +168,9 @@ class AuthServiceTest {
     void wrongPasswordAndUnknownUserGetTheSameError() {
         users.setUp().enable();
 
-        assertThat(failure(() -> users.token("alice", "wrong"))).isEqualTo(said(EtcdError.AUTH_FAILED));
-        assertThat(failure(() -> users.token("nobody", "wrong"))).isEqualTo(said(EtcdError.AUTH_FAILED));
-        assertThat(failure(() -> users.token("", ""))).isEqualTo(said(EtcdError.AUTH_FAILED));
+        assertThat(failure(() -> users.token("alice", "wrong"))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
+        assertThat(failure(() -> users.token("nobody", "wrong"))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
+        assertThat(failure(() -> users.token("", ""))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
     }
 
     @Test
@@ -185,7 +185,7 @@ class AuthServiceTest {
         users.enable();
 
         assertThat(added.hasHeader()).isTrue();
-        assertThat(failure(() -> users.token("cn", "ignored"))).isEqualTo(said(EtcdError.NO_PASSWORD_USER));
+        assertThat(failure(() -> users.token("cn", "ignored"))).isEqualTo(errorText(EtcdError.NO_PASSWORD_USER));
     }
 
     @Test
@@ -194,12 +194,12 @@ class AuthServiceTest {
         users.setUp().enable();
 
         assertThat(failure(() -> users.token("empty", ""))).isEqualTo("OK");
-        assertThat(failure(() -> users.token("empty", "x"))).isEqualTo(said(EtcdError.AUTH_FAILED));
+        assertThat(failure(() -> users.token("empty", "x"))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
     }
 
     @Test
     void passwordOfMoreThan72BytesIsRefused() {
-        assertThat(failure(() -> users.addUser("u", "x".repeat(73)))).isEqualTo(said(EtcdError.PASSWORD_TOO_LONG));
+        assertThat(failure(() -> users.addUser("u", "x".repeat(73)))).isEqualTo(errorText(EtcdError.PASSWORD_TOO_LONG));
         assertThat(failure(() -> users.addUser("u", "x".repeat(72)))).isEqualTo("OK");
     }
 
@@ -217,14 +217,14 @@ class AuthServiceTest {
                         .build());
         users.enable();
         assertThat(added.hasHeader()).isTrue();
-        assertThat(failure(() -> users.token("u", "secret"))).isEqualTo(said(EtcdError.AUTH_FAILED));
+        assertThat(failure(() -> users.token("u", "secret"))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
         assertThat(failure(() -> users.token("u", "mine"))).isEqualTo("OK");
 
-        // As the tool base64 writes it.
+        // The output format of the base64 command.
         changePassword("u", "", hash.substring(0, 76) + "\n" + hash.substring(76) + "\n");
         assertThat(failure(() -> users.token("u", "secret"))).isEqualTo("OK");
         changePassword("u", "", "");
-        assertThat(failure(() -> users.token("u", ""))).isEqualTo(said(EtcdError.AUTH_FAILED));
+        assertThat(failure(() -> users.token("u", ""))).isEqualTo(errorText(EtcdError.AUTH_FAILED));
     }
 
     private void changePassword(String user, String password, String hash) {
@@ -284,7 +284,7 @@ class AuthServiceTest {
 
         users.addRole("other");
 
-        assertThat(failure(() -> parts.forEachRemaining(part -> {}))).isEqualTo(said(EtcdError.AUTH_OLD_REVISION));
+        assertThat(failure(() -> parts.forEachRemaining(part -> {}))).isEqualTo(errorText(EtcdError.AUTH_OLD_REVISION));
     }
 
     @Test
@@ -503,8 +503,8 @@ class AuthServiceTest {
 
         users.addRole("other");
 
-        assertThat(failure(() -> put(alice, "a1"))).isEqualTo(said(EtcdError.AUTH_OLD_REVISION));
-        assertThat(failure(() -> get(alice, "a1"))).isEqualTo(said(EtcdError.AUTH_OLD_REVISION));
+        assertThat(failure(() -> put(alice, "a1"))).isEqualTo(errorText(EtcdError.AUTH_OLD_REVISION));
+        assertThat(failure(() -> get(alice, "a1"))).isEqualTo(errorText(EtcdError.AUTH_OLD_REVISION));
         assertThat(failure(() -> put(users.alice(), "a1"))).isEqualTo("OK");
         assertThat(failure(() -> users.addRole("administration needs no revision")))
                 .isEqualTo("OK");
@@ -549,9 +549,9 @@ class AuthServiceTest {
             }));
         }
         assertThat(answers)
-                .allMatch(answer ->
-                        answer.equals(said(EtcdError.AUTH_FAILED)) || answer.equals(said(EtcdError.TOO_MANY_REQUESTS)));
-        assertThat(answers).contains(said(EtcdError.AUTH_FAILED));
+                .allMatch(answer -> answer.equals(errorText(EtcdError.AUTH_FAILED))
+                        || answer.equals(errorText(EtcdError.TOO_MANY_REQUESTS)));
+        assertThat(answers).contains(errorText(EtcdError.AUTH_FAILED));
     }
 
     /** This happens when a member with many clients restarts. */
@@ -596,7 +596,8 @@ class AuthServiceTest {
             String token = users.token("alice", ALICE_PASSWORD);
             assertThat(failure(() -> put(users.as(token), "a1"))).isEqualTo("OK");
             assertThat(failure(() -> put(users.as(token + "x"), "a1"))).isEqualTo(BAD_TOKEN);
-            assertThat(failure(() -> users.token("alice", "wrong-password"))).isEqualTo(said(EtcdError.AUTH_FAILED));
+            assertThat(failure(() -> users.token("alice", "wrong-password")))
+                    .isEqualTo(errorText(EtcdError.AUTH_FAILED));
             changePassword("alice", "new-password", "");
 
             String logged = String.join(

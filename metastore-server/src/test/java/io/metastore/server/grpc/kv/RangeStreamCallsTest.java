@@ -72,7 +72,7 @@ class RangeStreamCallsTest {
         private final List<Status> ends = new ArrayList<>();
         private int parts;
         private long sentBytes;
-        private int readyBytes = 32 << 10; // as gRPC has it
+        private int readyBytes = 32 << 10; // gRPC's default
 
         Call(Client client) {
             this.client = client;
@@ -139,15 +139,16 @@ class RangeStreamCallsTest {
         state.close();
     }
 
-    private ServerCall.Listener<Request<RangeRequest>> ask(Call call) {
-        return ask(call, new Metadata());
+    private ServerCall.Listener<Request<RangeRequest>> sendRequest(Call call) {
+        return sendRequest(call, new Metadata());
     }
 
-    private ServerCall.Listener<Request<RangeRequest>> ask(Call call, Metadata headers) {
-        return ask(calls, call, headers);
+    private ServerCall.Listener<Request<RangeRequest>> sendRequest(Call call, Metadata headers) {
+        return sendRequest(calls, call, headers);
     }
 
-    private static ServerCall.Listener<Request<RangeRequest>> ask(RangeStreamCalls calls, Call call, Metadata headers) {
+    private static ServerCall.Listener<Request<RangeRequest>> sendRequest(
+            RangeStreamCalls calls, Call call, Metadata headers) {
         var listener = calls.handler().startCall(call, headers);
         RangeRequest request = RangeRequest.newBuilder()
                 .setKey(copyFromUtf8("k"))
@@ -164,8 +165,8 @@ class RangeStreamCallsTest {
         Call first = new Call(Client.DOES_NOT_READ);
         Call second = new Call(Client.READS);
 
-        var unread = ask(first);
-        var waiting = ask(second);
+        var unread = sendRequest(first);
+        var waiting = sendRequest(second);
         assertThat(second.parts).isZero();
         unread.onCancel();
         waiting.onComplete();
@@ -179,7 +180,7 @@ class RangeStreamCallsTest {
     void nextChunkIsReadWhileThePreviousIsInFlight() {
         Call call = new Call(Client.DOES_NOT_READ);
 
-        var unread = ask(callsWithPartsOf(100_000), call, new Metadata());
+        var unread = sendRequest(callsWithPartsOf(100_000), call, new Metadata());
 
         assertThat(call.parts).isEqualTo(2);
         assertThat(budget.held()).isGreaterThanOrEqualTo(call.sentBytes);
@@ -192,7 +193,7 @@ class RangeStreamCallsTest {
         Metadata headers = new Metadata();
         headers.put(CallChecks.HAS_LEADER, "true");
         Call call = new Call(Client.DOES_NOT_READ);
-        var stream = ask(call, headers);
+        var stream = sendRequest(call, headers);
 
         leaderKnown.set(false);
         leader.check();
@@ -210,7 +211,7 @@ class RangeStreamCallsTest {
     void outOfMemoryForAChunkFailsOnlyItsStream() {
         Call call = new Call(Client.FINDS_MEMORY_FULL);
 
-        ask(call).onComplete();
+        sendRequest(call).onComplete();
 
         assertThat(call.ends).containsExactly(Status.CANCELLED);
         assertThat(budget.held()).isZero();

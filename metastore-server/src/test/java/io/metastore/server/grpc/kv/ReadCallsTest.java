@@ -108,7 +108,8 @@ class ReadCallsTest {
         }
     }
 
-    private <Q extends MessageLite> Call<Q> ask(MethodDescriptor<Q, ?> method, BiConsumer<Q, Answer> read, Q request) {
+    private <Q extends MessageLite> Call<Q> sendRequest(
+            MethodDescriptor<Q, ?> method, BiConsumer<Q, Answer> read, Q request) {
         MethodDescriptor<Request<Q>, EncodedResponse> replying = method.toBuilder(
                         Request.marshaller(method.getType(), request), EncodedResponse.MARSHALLER)
                 .build();
@@ -144,9 +145,9 @@ class ReadCallsTest {
                 .setKey(put.getKey())
                 .setSerializable(true)
                 .build();
-        var unread = ask(KVGrpc.getRangeMethod(), reads::range, range);
-        var cancelled = ask(KVGrpc.getRangeMethod(), reads::range, range);
-        var waiting = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        var unread = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
+        var cancelled = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
+        var waiting = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
         runReaders();
         assertThat(waiting.ends).isEmpty();
 
@@ -185,10 +186,10 @@ class ReadCallsTest {
         TxnRequest txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder().setKey(copyFromUtf8("a")))
                 .build();
-        Call<RangeRequest> before = ask(KVGrpc.getRangeMethod(), reads::range, range);
+        Call<RangeRequest> before = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
         readers.remove().run();
-        Call<RangeRequest> ranged = ask(KVGrpc.getRangeMethod(), reads::range, range);
-        Call<TxnRequest> compared = ask(KVGrpc.getTxnMethod(), reads::txn, txn);
+        Call<RangeRequest> ranged = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
+        Call<TxnRequest> compared = sendRequest(KVGrpc.getTxnMethod(), reads::txn, txn);
 
         change(new AuthChange.AddRole(
                 AuthRoleAddRequest.newBuilder().setName("r").build()));

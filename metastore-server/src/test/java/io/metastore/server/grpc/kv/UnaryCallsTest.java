@@ -80,11 +80,11 @@ class UnaryCallsTest {
         }
     }
 
-    private ServerCall.Listener<Request<RangeRequest>> ask(Call call) {
-        return ask(call, new Metadata());
+    private ServerCall.Listener<Request<RangeRequest>> sendRequest(Call call) {
+        return sendRequest(call, new Metadata());
     }
 
-    private ServerCall.Listener<Request<RangeRequest>> ask(Call call, Metadata headers) {
+    private ServerCall.Listener<Request<RangeRequest>> sendRequest(Call call, Metadata headers) {
         EncodedResponse reply = new EncodedResponse(new byte[60_000], ResponseBody.EMPTY);
         var range = calls.handler(RANGE, (request, answer) -> answer.reply(reply));
         var listener = range.startCall(call, headers);
@@ -100,11 +100,11 @@ class UnaryCallsTest {
         Call second = new Call();
         Call third = new Call();
 
-        var unread = ask(first);
-        var refused = ask(second);
+        var unread = sendRequest(first);
+        var refused = sendRequest(second);
         unread.onComplete();
         refused.onComplete();
-        var next = ask(third);
+        var next = sendRequest(third);
 
         assertThat(first.ends).containsExactly(Status.OK);
         assertThat(second.ends).extracting(Status::getDescription).containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
@@ -118,7 +118,7 @@ class UnaryCallsTest {
         Call call = new Call();
         call.findsMemoryFull = true;
 
-        ask(call).onComplete();
+        sendRequest(call).onComplete();
 
         assertThat(call.ends).containsExactly(Status.CANCELLED);
     }
@@ -130,10 +130,10 @@ class UnaryCallsTest {
         needsLeader.put(CallChecks.HAS_LEADER, "true");
         leaderKnown = false;
         Call voter = new Call();
-        ask(voter, needsLeader).onComplete();
+        sendRequest(voter, needsLeader).onComplete();
         learner = true;
         Call atLearner = new Call();
-        ask(atLearner, needsLeader).onComplete();
+        sendRequest(atLearner, needsLeader).onComplete();
 
         assertThat(voter.ends).extracting(Status::getDescription).containsExactly(EtcdError.NO_LEADER.text());
         assertThat(atLearner.ends)

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A client's watch call that a test reads response by response. */
 public final class WatchCall implements ClientResponseObserver<WatchRequest, WatchResponse> {
-    private static final int PATIENCE_SECONDS = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
     private final CompletableFuture<Status> ended = new CompletableFuture<>();
@@ -103,7 +103,7 @@ public final class WatchCall implements ClientResponseObserver<WatchRequest, Wat
     }
 
     public WatchResponse next() throws InterruptedException {
-        WatchResponse response = responses.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        WatchResponse response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (response == null) {
             throw new AssertionError("no response; call " + ended);
         }
@@ -115,6 +115,6 @@ public final class WatchCall implements ClientResponseObserver<WatchRequest, Wat
     }
 
     Status end() throws Exception {
-        return ended.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return ended.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

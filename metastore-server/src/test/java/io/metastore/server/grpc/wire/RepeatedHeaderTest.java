@@ -10,7 +10,7 @@ class RepeatedHeaderTest {
     private final ResponseHeaders headers = new ResponseHeaders(0xc1, 0xab, () -> term);
     private final RepeatedHeader header = new RepeatedHeader(headers);
 
-    private void assertThatItTells(long revision) throws Exception {
+    private void assertHeaderAt(long revision) throws Exception {
         assertThat(WatchResponse.parseFrom(header.field(revision)).getHeader()).isEqualTo(headers.at(revision));
     }
 
@@ -21,11 +21,11 @@ class RepeatedHeaderTest {
 
     @Test
     void reflectsEachNewRevisionAndTerm() throws Exception {
-        assertThatItTells(0);
-        assertThatItTells(5);
-        assertThatItTells(6);
+        assertHeaderAt(0);
+        assertHeaderAt(5);
+        assertHeaderAt(6);
         term = 8;
-        assertThatItTells(6);
-        assertThatItTells(0);
+        assertHeaderAt(6);
+        assertHeaderAt(0);
     }
 }

@@ -209,12 +209,12 @@ class ResponseBatchTest {
                         .put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("a"))
                                 .build());
-                Set<Long> told = new HashSet<>();
+                Set<Long> notified = new HashSet<>();
                 for (int i = 0; i < watches; i++) {
-                    told.add(call.next().getWatchId());
+                    notified.add(call.next().getWatchId());
                 }
 
-                assertThat(told).hasSize(watches);
+                assertThat(notified).hasSize(watches);
                 assertThat(Scrape.of(endpoint)
                                 .grown(
                                         "grpc_server_msg_sent_total{grpc_method=\"Watch\","

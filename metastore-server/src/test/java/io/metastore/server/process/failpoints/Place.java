@@ -39,7 +39,7 @@ record Place(String type, String method, Side side, String callee, int call) {
         return new Place(type, method, Side.AFTER, callee, 1);
     }
 
-    /** At a later call of the same name. */
+    /** Selects a later call site of the same method. */
     Place atCall(int number) {
         return new Place(type, method, side, callee, number);
     }

@@ -29,7 +29,7 @@ public final class Trap {
     private static final int REACHED = Long.BYTES;
 
     private static final int NONE = 0;
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final String PROPERTY = "failpoints.trap";
 
@@ -70,7 +70,7 @@ public final class Trap {
         if ((int) armed == failpoint && armed != reachedBefore) {
             WORD.setVolatile(words, REACHED, armed);
             while (read(ARMED) == armed) {
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_NANOS);
             }
         }
     }

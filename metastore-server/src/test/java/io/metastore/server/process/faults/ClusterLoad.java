@@ -123,7 +123,7 @@ final class ClusterLoad implements AutoCloseable {
         threads.add(new Thread(this::keepHouse, "watches"));
     }
 
-    private void run(String work, int client, Function<String, Message> requests, Consumer<Call> told) {
+    private void run(String work, int client, Function<String, Message> requests, Consumer<Call> listener) {
         int member = client % channels.size();
         LoadClient runner = new LoadClient(
                 client,
@@ -133,7 +133,7 @@ final class ClusterLoad implements AutoCloseable {
                 requests,
                 call -> {
                     count(member, call);
-                    told.accept(call);
+                    listener.accept(call);
                     pace.keep();
                 },
                 MANNER);
@@ -190,7 +190,7 @@ final class ClusterLoad implements AutoCloseable {
         return acknowledgedWrites.get(member);
     }
 
-    /** Waits until members have together acknowledged so many more changes, or the bound has passed. */
+    /** Waits until the cluster has acknowledged {@code more} additional writes, or until {@code bound} elapses. */
     void awaitWrites(long more, Duration bound) {
         long before = allAcknowledgedWrites();
         Eventually.holds(bound, () -> allAcknowledgedWrites() - before >= more);

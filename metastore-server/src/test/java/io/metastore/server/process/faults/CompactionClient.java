@@ -29,7 +29,7 @@ final class CompactionClient implements Runnable {
     private static final long DEADLINE_SECONDS = 3;
 
     /** Each watch receives all events until the next compaction. */
-    private static final int MOST_WATCHES = 200;
+    private static final int MAX_WATCHES = 200;
 
     private final Random random;
     private final List<ProcessMember> members;
@@ -62,7 +62,7 @@ final class CompactionClient implements Runnable {
         return revision;
     }
 
-    /** To be read when the thread has ended. */
+    /** Call this only after the client's thread has exited. */
     List<RecordedWatch> watches() {
         return watches;
     }
@@ -115,7 +115,7 @@ final class CompactionClient implements Runnable {
     }
 
     private void watchFromThere(ManagedChannel channel) {
-        if (watches.size() < MOST_WATCHES) {
+        if (watches.size() < MAX_WATCHES) {
             watches.add(RecordedWatch.start(
                     channel,
                     WatchCreateRequest.newBuilder()

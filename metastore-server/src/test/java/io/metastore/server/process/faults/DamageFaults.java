@@ -56,7 +56,7 @@ final class DamageFaults {
         Scene.require(!frames.isEmpty(), step, "no synced and committed entry in " + log);
         BitFlips flips = LogBits.choose(frames, step.random());
         flips.inflict();
-        return flips + ", " + noticedAndReplaced(step, victim, "(?s).*raft log is damaged: .*", said -> false);
+        return flips + ", " + noticedAndReplaced(step, victim, "(?s).*raft log is damaged: .*", logged -> false);
     }
 
     String flipInState(FaultStep step, int victim) {
@@ -71,7 +71,7 @@ final class DamageFaults {
                         step,
                         victim,
                         "(?s).*(Corruption|checksum mismatch|MANIFEST-[0-9]+ is damaged).*",
-                        said -> said.contains(STATE_REPLACED));
+                        logged -> logged.contains(STATE_REPLACED));
     }
 
     /** @param isGone whether the member's output shows that the corrupt data no longer exists */

@@ -103,8 +103,8 @@ final class DiskFaults {
         if (!member.endsWithin(Scene.EFFECT_BOUND)) {
             throw new AssertionError("%s: member %d goes on after %s".formatted(step, victim, error));
         }
-        String said = member.logOfThisStart();
-        if (member.exitCode() != EXIT_FATAL || !said.contains(error)) {
+        String log = member.logOfThisStart();
+        if (member.exitCode() != EXIT_FATAL || !log.contains(error)) {
             scene.violated(
                     Rule.DAMAGE_IS_REPORTED,
                     "%s: member %d ended with exit code %d, its log ends:%n%s"
@@ -137,7 +137,7 @@ final class DiskFaults {
         for (int member : members) {
             try {
                 alarms(member)
-                        .forEach(alarm -> ask(
+                        .forEach(alarm -> callAlarm(
                                 member,
                                 AlarmRequest.newBuilder()
                                         .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
@@ -152,7 +152,7 @@ final class DiskFaults {
     }
 
     private List<AlarmMember> alarms(int member) {
-        return ask(
+        return callAlarm(
                         member,
                         AlarmRequest.newBuilder()
                                 .setAction(AlarmRequest.AlarmAction.GET)
@@ -160,7 +160,7 @@ final class DiskFaults {
                 .getAlarmsList();
     }
 
-    private AlarmResponse ask(int member, AlarmRequest request) {
+    private AlarmResponse callAlarm(int member, AlarmRequest request) {
         return MaintenanceGrpc.newBlockingStub(scene.load().channel(member))
                 .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                 .alarm(request);

@@ -122,8 +122,8 @@ final class FailpointFaults {
             case HANDS_OVER -> armed(failpoint, leader, () -> moveLead(leader, follower));
             case WAS_DEPOSED -> armed(failpoint, leader, () -> depose(step, leader));
             case ADDS_MEMBER -> armed(failpoint, leader, () -> addLearner(step, leader));
-            case SENDS_BACKUP -> armed(failpoint, either, () -> askForBackup(either));
-            case DEFRAGMENTS -> armed(failpoint, either, () -> askToDefragment(either));
+            case SENDS_BACKUP -> armed(failpoint, either, () -> requestBackup(either));
+            case DEFRAGMENTS -> armed(failpoint, either, () -> requestDefragment(either));
         };
     }
 
@@ -198,20 +198,20 @@ final class FailpointFaults {
                         || cluster(leader).memberAdd(request).hasMember());
     }
 
-    private void askForBackup(int member) {
+    private void requestBackup(int member) {
         var unused = MaintenanceGrpc.newBlockingStub(channel(member))
                 .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                 .snapshot(SnapshotRequest.getDefaultInstance());
     }
 
-    private void askToDefragment(int member) {
+    private void requestDefragment(int member) {
         var unused = MaintenanceGrpc.newFutureStub(channel(member))
                 .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
                 .defragment(DefragmentRequest.getDefaultInstance());
     }
 
-    private List<Member> learners(int asked) {
-        return cluster(asked)
+    private List<Member> learners(int via) {
+        return cluster(via)
                 .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
                 .getMembersList()
                 .stream()

@@ -51,7 +51,7 @@ enum FaultKind {
     DISK_FAILS(Means.DISKS),
     /** Free space is so low that the member must raise an alarm, and all members reject requests that add data. */
     DISK_NEARLY_FULL(Means.DISKS),
-    /** No byte is left: ENOSPC for whatever grows. */
+    /** The disk is full: every write that grows a file fails with ENOSPC. */
     DISK_FULL(Means.DISKS),
     /** One fsync of the log returns EIO and later ones succeed, as in the kernel. */
     LOG_SYNC_FAILS(Means.PRELOAD),

@@ -84,7 +84,7 @@ final class FaultRound {
                 new ArrayList<>(IntStream.range(0, plan.members()).boxed().toList());
     }
 
-    /** Adds all that it does and finds to the report. */
+    /** Records the injected faults and any violations in the report. */
     void run() {
         report.addRound(plan.members());
         try (PeerNetwork network = new PeerNetwork();
@@ -266,13 +266,13 @@ final class FaultRound {
             if (record.request().getPrevKv()) {
                 continue;
             }
-            TreeMap<Long, List<Event>> told = new TreeMap<>();
+            TreeMap<Long, List<Event>> delivered = new TreeMap<>();
             record.responses().stream()
                     .flatMap(response -> response.getEventsList().stream())
-                    .forEach(
-                            event -> told.computeIfAbsent(event.getKv().getModRevision(), revision -> new ArrayList<>())
-                                    .add(event));
-            told.forEach(merged::putIfAbsent);
+                    .forEach(event -> delivered
+                            .computeIfAbsent(event.getKv().getModRevision(), revision -> new ArrayList<>())
+                            .add(event));
+            delivered.forEach(merged::putIfAbsent);
         }
         EventLog log = new EventLog();
         merged.values().forEach(events -> events.forEach(log::add));

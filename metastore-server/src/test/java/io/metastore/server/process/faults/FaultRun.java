@@ -27,7 +27,7 @@ final class FaultRun {
     @FunctionalInterface
     interface Round {
 
-        /** Adds all that it does and finds to the report. */
+        /** Records the injected faults and any violations in the report. */
         void run(long seed, FaultReport report);
     }
 
@@ -38,13 +38,13 @@ final class FaultRun {
     }
 
     /** Runs at least one round per cluster, and starts more until the time limit, the round limit or a violation. */
-    void run(int clusters, Duration time, long mostRounds) throws Exception {
+    void run(int clusters, Duration time, long maxRounds) throws Exception {
         AtomicLong begun = new AtomicLong(clusters);
         long end = System.nanoTime() + time.toNanos();
         Callable<Void> oneAfterTheOther = () -> {
             do {
                 runNext();
-            } while (!over && System.nanoTime() - end < 0 && begun.incrementAndGet() <= mostRounds);
+            } while (!over && System.nanoTime() - end < 0 && begun.incrementAndGet() <= maxRounds);
             return null;
         };
         ExecutorService threads = Executors.newFixedThreadPool(clusters);

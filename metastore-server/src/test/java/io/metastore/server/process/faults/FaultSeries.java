@@ -20,7 +20,7 @@ final class FaultSeries {
     private static final boolean EASED =
             Boolean.parseBoolean(System.getProperty("faults.eased", Boolean.toString(TIME.isZero())));
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(30);
 
     private final String name;
     private final int snapshotCount;
@@ -40,7 +40,8 @@ final class FaultSeries {
         FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
             Path own = directory.resolve("seed-" + seed);
             System.out.printf("%s, seed %d, in %s%n", name, seed, own);
-            FaultRound.Plan plan = new FaultRound.Plan(members, seed, schedules.apply(seed), true, EASED, PATIENCE);
+            FaultRound.Plan plan =
+                    new FaultRound.Plan(members, seed, schedules.apply(seed), true, EASED, RECOVERY_TIMEOUT);
             new FaultRound(program, own, plan, report).run();
             if (report.violations().isEmpty()) {
                 FileTrees.delete(own); // a long run would fill the disk

@@ -25,9 +25,9 @@ class HarnessIT {
 
     private static final long SEED = 7;
     /** The bug is a race. */
-    private static final int MOST_ROUNDS = 4;
+    private static final int MAX_ROUNDS = 4;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(15);
     /** Harmless faults that let the clients run for a few seconds. */
     private static final List<FaultKind> HARMLESS = List.of(FaultKind.SLOW_LEADER, FaultKind.SLOW_LEADER);
 
@@ -47,7 +47,7 @@ class HarnessIT {
     void threeMembersOfAnOldEtcdAreCaught() {
         Program old = Binaries.oldEtcd();
 
-        assertThat(IntStream.range(0, MOST_ROUNDS).anyMatch(number -> round(old, number).violations().stream()
+        assertThat(IntStream.range(0, MAX_ROUNDS).anyMatch(number -> round(old, number).violations().stream()
                         .anyMatch(found -> found.rule() == Rule.WATCH_PROGRESS_IS_A_BOOKMARK)))
                 .as("progress before its events")
                 .isTrue();
@@ -71,8 +71,8 @@ class HarnessIT {
 
     private FaultReport round(Program program, int number) {
         FaultReport report = new FaultReport();
-        FaultRound.Plan plan =
-                new FaultRound.Plan(FaultRound.MEMBERS, SEED, FaultStep.inOrder(SEED, HARMLESS), true, false, PATIENCE);
+        FaultRound.Plan plan = new FaultRound.Plan(
+                FaultRound.MEMBERS, SEED, FaultStep.inOrder(SEED, HARMLESS), true, false, RECOVERY_TIMEOUT);
         new FaultRound(program, directory.resolve("round-" + number), plan, report).run();
         System.out.println(program.name() + ": " + report);
         return report;

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 
-/** Processes are killed, or paused. */
+/** Faults that kill or pause member processes. */
 final class KillFaults {
 
     private final Scene scene;
@@ -73,7 +73,7 @@ final class KillFaults {
         return effect;
     }
 
-    /** One letter, as the kernel gives it: R, S, T and others. */
+    /** The process state from /proc, such as R (running), S (sleeping) or T (stopped). */
     private static char stateOf(ProcessMember member) throws IOException {
         String stat = Files.readString(Path.of("/proc", Long.toString(member.pid()), "stat"));
         return stat.charAt(stat.lastIndexOf(')') + 2);

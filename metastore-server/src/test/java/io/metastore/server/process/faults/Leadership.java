@@ -28,8 +28,9 @@ final class Leadership {
     int await() {
         int[] found = new int[1];
         Eventually.await(BOUND, () -> "all members agree on who leads", () -> {
-            List<StatusResponse> answers =
-                    IntStream.range(0, channels.size()).mapToObj(this::ask).toList();
+            List<StatusResponse> answers = IntStream.range(0, channels.size())
+                    .mapToObj(this::requestStatus)
+                    .toList();
             long leader = answers.get(0).getLeader();
             long term = answers.get(0).getRaftTerm();
             found[0] = IntStream.range(0, answers.size())
@@ -48,14 +49,14 @@ final class Leadership {
 
     private boolean leads(int member) {
         try {
-            StatusResponse status = ask(member);
+            StatusResponse status = requestStatus(member);
             return status.getLeader() == status.getHeader().getMemberId();
         } catch (StatusRuntimeException noAnswer) {
             return false;
         }
     }
 
-    private StatusResponse ask(int member) {
+    private StatusResponse requestStatus(int member) {
         channels.get(member).resetConnectBackoff();
         return MaintenanceGrpc.newBlockingStub(channels.get(member))
                 .withDeadlineAfter(1, TimeUnit.SECONDS)

@@ -49,7 +49,7 @@ final class LeaseClient implements Runnable {
         stopped = true;
     }
 
-    /** To be read when the thread has ended. */
+    /** Call this only after the client's thread has exited. */
     List<LeaseUse> leases() {
         return leases;
     }
@@ -137,7 +137,7 @@ final class LeaseClient implements Runnable {
         return channels.get(random.nextInt(channels.size()));
     }
 
-    /** The lease grows older; there is nothing else to wait for. */
+    /** Sleeps to use up part of the lease's TTL. */
     private void letTimePass(Duration time) {
         Eventually.holds(time, () -> stopped);
     }

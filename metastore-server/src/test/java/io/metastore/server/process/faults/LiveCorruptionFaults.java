@@ -70,7 +70,7 @@ final class LiveCorruptionFaults {
     String corruptTables(FaultStep step, int victim) {
         Path state = scene.member(victim).dataDir().resolve("member/state");
         int logged = scene.member(victim).logOfThisStart().length();
-        // The clients keep every block cached. Without them, a defragmentation leaves tables that are not.
+        // Client reads keep every block cached. Pause them, so that defragmentation leaves uncached tables.
         scene.load().pace().suspend();
         DamageFaults.readEverything(scene.load().channel(victim));
         BitFlips flips = flip(step, TABLE_BITS, () -> StateBits.tables(state));

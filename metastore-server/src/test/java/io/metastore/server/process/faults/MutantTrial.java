@@ -36,10 +36,10 @@ import java.util.concurrent.TimeUnit;
 record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, int snapshotCount) {
 
     /** A defect that shows now and then only may need a second round. */
-    private static final int MOST_ROUNDS = 5;
+    private static final int MAX_ROUNDS = 5;
 
     /** The convergence timeout. A round with diverged members waits for all of it. */
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(15);
 
     /** Members run for only seconds, so the C2 compiler never pays off, and C1 only for a few methods. */
     private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5";
@@ -151,7 +151,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
         do {
             report = round(mutated, directory.resolve("round-" + round), seed + round);
             round++;
-        } while (round < MOST_ROUNDS && report.violations().stream().noneMatch(this::isExpected));
+        } while (round < MAX_ROUNDS && report.violations().stream().noneMatch(this::isExpected));
         double seconds = (System.nanoTime() - start) / (double) TimeUnit.SECONDS.toNanos(1);
         return new Result(round, report, Effect.countedIn(effects), seconds);
     }
@@ -178,7 +178,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
                 FaultStep.inOrder(seed, faults),
                 caughtBy.stream().anyMatch(LEASES::contains),
                 false,
-                PATIENCE);
+                RECOVERY_TIMEOUT);
         new FaultRound(program.withFlags("--snapshot-count=" + snapshotCount), directory, plan, report).run();
         return report;
     }

@@ -32,13 +32,13 @@ final class NetworkFaults {
                 scene.awaitLeaderAmong(step, scene.othersThan(victims));
                 seen.add(", another leader");
             }
-            victims.forEach(victim -> seen.add(askCutOff(step, victim)));
+            victims.forEach(victim -> seen.add(probeIsolatedMember(step, victim)));
             scene.last(step, victims);
             return String.join("", seen);
         }));
     }
 
-    private String askCutOff(FaultStep step, int victim) {
+    private String probeIsolatedMember(FaultStep step, int victim) {
         if (!load.answers(victim, false)) {
             return ", no linearizable read of member %d".formatted(victim);
         }
@@ -74,7 +74,7 @@ final class NetworkFaults {
     String feignExit(FaultStep step, int leader) {
         long before = earlyPreVotes();
         network.set(network.around(Set.of(leader)), Link.State.CUT, Duration.ZERO);
-        String effect = scene.awaitOtherLeader(step, leader) + askCutOff(step, leader);
+        String effect = scene.awaitOtherLeader(step, leader) + probeIsolatedMember(step, leader);
         scene.last(step, Set.of(leader));
         network.heal();
         return healed(step, "%d early pre-votes, %s".formatted(earlyPreVotes() - before, effect));

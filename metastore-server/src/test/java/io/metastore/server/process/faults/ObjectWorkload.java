@@ -26,8 +26,8 @@ final class ObjectWorkload {
     private static final ByteString START = text(PREFIX);
     private static final ByteString END = text("object0");
     private static final int OBJECTS = 20;
-    private static final int MOST_ON_A_PAGE = 8;
-    private static final int MOST_CHANGES = 12;
+    private static final int MAX_PAGE_SIZE = 8;
+    private static final int MAX_CHANGES = 12;
 
     private final Random random;
     private final int client;
@@ -66,40 +66,40 @@ final class ObjectWorkload {
         }
     }
 
-    private void follow(RangeRequest asked, RangeResponse listed) {
-        if (asked.getRevision() == 0) {
+    private void follow(RangeRequest listRequest, RangeResponse listed) {
+        if (listRequest.getRevision() == 0) {
             modified.clear();
         }
         listed.getKvsList().forEach(kv -> modified.put(kv.getKey(), kv.getModRevision()));
-        long revision = asked.getRevision() == 0 ? listed.getHeader().getRevision() : asked.getRevision();
+        long revision = listRequest.getRevision() == 0 ? listed.getHeader().getRevision() : listRequest.getRevision();
         if (listed.getMore()) {
             KeyValue last = listed.getKvs(listed.getKvsCount() - 1);
-            page = asked.toBuilder()
+            page = listRequest.toBuilder()
                     .setKey(last.getKey().concat(ResumingWatch.ZERO))
                     .setRevision(revision)
                     .build();
-        } else if (!asked.getCountOnly() && random.nextInt(3) == 0) {
+        } else if (!listRequest.getCountOnly() && random.nextInt(3) == 0) {
             page = all().setRevision(revision).setCountOnly(true).build();
         } else {
-            changesLeft = 1 + random.nextInt(MOST_CHANGES);
+            changesLeft = 1 + random.nextInt(MAX_CHANGES);
         }
     }
 
-    private void follow(TxnRequest asked, TxnResponse changed) {
-        ByteString key = asked.getCompare(0).getKey();
+    private void follow(TxnRequest listRequest, TxnResponse changed) {
+        ByteString key = listRequest.getCompare(0).getKey();
         modified.remove(key);
         if (!changed.getSucceeded()) {
             changed.getResponses(0)
                     .getResponseRange()
                     .getKvsList()
                     .forEach(kv -> modified.put(key, kv.getModRevision()));
-        } else if (asked.getSuccess(0).hasRequestPut()) {
+        } else if (listRequest.getSuccess(0).hasRequestPut()) {
             modified.put(key, changed.getHeader().getRevision());
         }
     }
 
     private RangeRequest firstPage() {
-        return all().setLimit(1 + random.nextInt(MOST_ON_A_PAGE))
+        return all().setLimit(1 + random.nextInt(MAX_PAGE_SIZE))
                 .setSerializable(random.nextInt(4) == 0)
                 .build();
     }

@@ -87,14 +87,18 @@ final class PeerProxy implements AutoCloseable {
 
     private void serve(Socket caller) {
         try {
-            OptionalInt who = network.callerFrom(caller.getPort(), caller.getLocalPort());
-            if (who.isEmpty() || !network.link(who.getAsInt(), member).admits()) {
+            OptionalInt callerIndex = network.callerFrom(caller.getPort(), caller.getLocalPort());
+            if (callerIndex.isEmpty()
+                    || !network.link(callerIndex.getAsInt(), member).admits()) {
                 abort(caller);
                 return;
             }
             Socket listener = new Socket(InetAddress.getLoopbackAddress(), listenerPort);
             Connection connection = new Connection(
-                    caller, listener, network.link(who.getAsInt(), member), network.link(member, who.getAsInt()));
+                    caller,
+                    listener,
+                    network.link(callerIndex.getAsInt(), member),
+                    network.link(member, callerIndex.getAsInt()));
             connections.add(connection);
             if (shut) { // checked after the add, to avoid a race with shut()
                 refused.incrementAndGet();
@@ -150,7 +154,7 @@ final class PeerProxy implements AutoCloseable {
                     out.write(piece, 0, size);
                 }
             } catch (IOException broken) {
-                // Whatever the cause, both ends learn of it.
+                // Any failure closes both sides of the connection.
             }
             end();
         }

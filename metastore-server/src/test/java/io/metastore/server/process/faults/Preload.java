@@ -74,9 +74,9 @@ final class Preload {
                             "-ldl")
                     .redirectErrorStream(true)
                     .start();
-            String said = new String(compiler.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String output = new String(compiler.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (!compiler.waitFor(60, TimeUnit.SECONDS) || compiler.exitValue() != 0) {
-                throw new AssertionError(source + " does not compile: " + said);
+                throw new AssertionError(source + " does not compile: " + output);
             }
             return library;
         } catch (IOException e) {
@@ -107,7 +107,7 @@ final class Preload {
         return mapped.getLong(CLOCK_READINGS);
     }
 
-    /** The next sync of a file whose path has this in it fails with EIO, without syncing anything. */
+    /** Makes the next fsync of a file whose path contains {@code pathPart} fail with EIO and sync nothing. */
     void failNextSync(String pathPart) {
         byte[] part = (pathPart + '\0').getBytes(StandardCharsets.US_ASCII);
         mapped.put(FILES, part, 0, part.length);

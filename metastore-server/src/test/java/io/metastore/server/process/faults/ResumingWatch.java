@@ -55,7 +55,7 @@ final class ResumingWatch {
         current.requestProgress();
     }
 
-    /** Waits until everything up to the revision has come; false if it does not. */
+    /** Waits for all events up to the revision. Returns false on timeout. */
     boolean reaches(long revision, Duration bound) {
         resume();
         return current.reaches(revision, bound);

@@ -61,7 +61,7 @@ final class StateBits {
         }
     }
 
-    /** One time in three in the manifest, else in the tables. */
+    /** Chooses bits in the manifest with probability 1/3, and otherwise in the SST files. */
     static BitFlips choose(Path state, Random random) {
         return BitFlips.among(random.nextInt(3) == 0 ? manifest(state) : tables(state), 1 + random.nextInt(3), random);
     }

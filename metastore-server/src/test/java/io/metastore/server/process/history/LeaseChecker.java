@@ -71,12 +71,12 @@ public final class LeaseChecker {
                 });
     }
 
-    private static void checkTime(LeaseUse lease, long end, long toldNanos, List<Violation> violations) {
-        if (toldNanos - lease.revokedNanos() >= 0 && lease.revokedNanos() != Long.MAX_VALUE) {
+    private static void checkTime(LeaseUse lease, long end, long reportedNanos, List<Violation> violations) {
+        if (reportedNanos - lease.revokedNanos() >= 0 && lease.revokedNanos() != Long.MAX_VALUE) {
             return;
         }
         for (long sent : lease.confirmedNanos()) {
-            long leftNanos = sent + TimeUnit.SECONDS.toNanos(lease.ttlSeconds()) - toldNanos;
+            long leftNanos = sent + TimeUnit.SECONDS.toNanos(lease.ttlSeconds()) - reportedNanos;
             if (leftNanos > 0) {
                 violations.add(new Violation(
                         Rule.LEASE_DOES_NOT_END_EARLY,

@@ -104,7 +104,7 @@ class LinearizabilityCheckerTest {
                 });
             }
         },
-        /** As two leaders would. */
+        /** Simulates split brain. */
         LETS_TWO_CALLS_WRITE_THE_SAME_VERSION {
             @Override
             void happen(SimulatedRegister register) {

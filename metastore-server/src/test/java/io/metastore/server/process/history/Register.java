@@ -82,7 +82,7 @@ record Register(ByteString value, long version) {
         if (op.hasRequestDeleteRange() && op.getRequestDeleteRange().getKey().equals(key)) {
             return after(op.getRequestDeleteRange(), response == null ? null : response.getResponseDeleteRange());
         }
-        return Optional.of(this); // of another key
+        return Optional.of(this); // the operation is on another key
     }
 
     private boolean holds(Compare compare) {

@@ -155,7 +155,7 @@ class RevisionCheckerTest {
                         });
             }
         },
-        COMPARE_IS_TOLD_WRONG(Rule.ANSWER_IS_TRUE) {
+        WRONG_COMPARE_RESULT(Rule.ANSWER_IS_TRUE) {
             @Override
             Optional<Broken> of(SimulatedHistory history, Random random) {
                 return pick(history.calls(), random, call -> call.response() instanceof TxnResponse)
@@ -329,13 +329,13 @@ class RevisionCheckerTest {
                 .setRangeEnd(ByteString.copyFromUtf8("l"))
                 .setRevision(newest / 2)
                 .build();
-        Call asked = new Call("9-9", 9, 0, request, Long.MAX_VALUE - 1, Long.MAX_VALUE, Outcome.OK, null);
-        RangeResponse past = Mutant.headed(Mutant.readAt(history, asked, newest / 2), newest);
-        RangeResponse present = Mutant.headed(Mutant.readAt(history, asked, newest), newest);
+        Call requested = new Call("9-9", 9, 0, request, Long.MAX_VALUE - 1, Long.MAX_VALUE, Outcome.OK, null);
+        RangeResponse past = Mutant.headed(Mutant.readAt(history, requested, newest / 2), newest);
+        RangeResponse present = Mutant.headed(Mutant.readAt(history, requested, newest), newest);
 
         assertThat(present).isNotEqualTo(past);
-        assertThat(violations(history, asked.with(past))).isEmpty();
-        assertThat(violations(history, asked.with(present)))
+        assertThat(violations(history, requested.with(past))).isEmpty();
+        assertThat(violations(history, requested.with(present)))
                 .extracting(Violation::rule)
                 .containsExactly(Rule.ANSWER_IS_TRUE);
     }

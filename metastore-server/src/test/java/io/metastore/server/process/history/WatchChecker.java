@@ -74,25 +74,26 @@ public final class WatchChecker {
      * Compares the received events with the log, up to the last revision received, required or reported as progress.
      */
     private void checkEvents() {
-        List<Event> told = watch.responses().stream()
+        List<Event> delivered = watch.responses().stream()
                 .flatMap(response -> response.getEventsList().stream())
                 .toList();
         long until = Math.max(watch.mustReach(), bookmark);
-        if (!told.isEmpty()) {
-            until = Math.max(until, revisionOf(told.get(told.size() - 1)));
+        if (!delivered.isEmpty()) {
+            until = Math.max(until, revisionOf(delivered.get(delivered.size() - 1)));
         }
         List<Event> expected = expected(until);
-        if (told.equals(expected)) {
+        if (delivered.equals(expected)) {
             return;
         }
         int at = 0;
-        while (at < Math.min(told.size(), expected.size()) && told.get(at).equals(expected.get(at))) {
+        while (at < Math.min(delivered.size(), expected.size())
+                && delivered.get(at).equals(expected.get(at))) {
             at++;
         }
         require(
                 false,
                 Rule.WATCH_IS_COMPLETE,
-                "event number %d is %s, should be %s".formatted(at, brief(told, at), brief(expected, at)));
+                "event number %d is %s, should be %s".formatted(at, brief(delivered, at), brief(expected, at)));
     }
 
     private List<Event> expected(long until) {
@@ -128,9 +129,9 @@ public final class WatchChecker {
     }
 
     private long start() {
-        long asked = watch.request().getStartRevision();
-        if (asked != 0 || watch.responses().isEmpty()) {
-            return asked;
+        long requested = watch.request().getStartRevision();
+        if (requested != 0 || watch.responses().isEmpty()) {
+            return requested;
         }
         return watch.responses().get(0).getHeader().getRevision() + 1;
     }

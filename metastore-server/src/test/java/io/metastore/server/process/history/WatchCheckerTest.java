@@ -57,13 +57,13 @@ class WatchCheckerTest {
                 responses.set(at, response.build());
             }
         },
-        TOLD_TWICE(Rule.WATCH_IS_COMPLETE) {
+        DELIVERED_TWICE(Rule.WATCH_IS_COMPLETE) {
             @Override
             void breakIn(List<WatchResponse> responses, int at, Random random) {
                 responses.add(at, responses.get(at));
             }
         },
-        TOLD_IN_WRONG_ORDER(Rule.WATCH_IS_ORDERED) {
+        DELIVERED_OUT_OF_ORDER(Rule.WATCH_IS_ORDERED) {
             @Override
             void breakIn(List<WatchResponse> responses, int at, Random random) {
                 List<Event> backwards = new ArrayList<>(responses.get(at).getEventsList());

@@ -15,7 +15,7 @@ public final class TxnMutations {
 
     private TxnMutations() {}
 
-    /** What the transaction has changed so far keeps its revision, and what follows gets the next. */
+    /** Splits the transaction: earlier changes keep their revision, and later changes get the next one. */
     public static void separate(WriteTxn keys) {
         if (keys.end()) {
             Effect.count();

@@ -95,21 +95,21 @@ public final class Erasure {
 
     private boolean collect() {
         int limit = store.config().compactionBatch();
-        int looked = 0;
+        int visited = 0;
         try (HistoryCursor cursor = store.history().walk(nextMain, nextSub, job.to())) {
             while (cursor.next()) {
-                if (looked++ == limit) {
+                if (visited++ == limit) {
                     nextMain = cursor.main();
                     nextSub = cursor.sub();
                     return false;
                 }
-                look(cursor);
+                visit(cursor);
             }
             return true;
         }
     }
 
-    private void look(HistoryCursor cursor) {
+    private void visit(HistoryCursor cursor) {
         RecordHeader record = cursor.record();
         // The previous compaction handled records up to its revision. A superseded tombstone is erased when the scan
         // reaches its own revision.

@@ -8,7 +8,8 @@ import java.util.Map;
 final class RevisionSet {
     private static final int BITMAP_BYTES = 96;
 
-    /** Most transactions have fewer changes. Their bitmaps run along main revisions, and the others along subs. */
+    /** Most transactions have fewer changes. Lower sub-revisions use bitmaps over main revisions; higher
+     * ones use bitmaps over sub-revisions. */
     private static final int FEW_CHANGES = 8;
 
     private final Map<Revision, Long> bitmaps = new HashMap<>();

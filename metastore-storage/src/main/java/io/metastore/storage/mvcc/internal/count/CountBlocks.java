@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class CountBlocks {
     private static final int MAX_CHUNK = 512;
 
-    /** From {@code start} to the start of the next block. */
+    /** The keys from {@code start} up to the start of the next block. */
     static final class Block {
         final Key start;
         long count;

@@ -292,7 +292,7 @@ public final class KeyCounts {
         recent = new RecentDeltas(RECENT, newest); // sums cannot be undone key by key
     }
 
-    /** Splits blocks that have grown too large. The engine must hold exactly what is published. */
+    /** Splits blocks that have grown too large. The engine must hold exactly the published revision. */
     public void split() {
         if (oversized.isEmpty()) {
             return;

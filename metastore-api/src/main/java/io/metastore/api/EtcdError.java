@@ -119,6 +119,11 @@ public enum EtcdError {
     RANGE_STREAM_SORTED(Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders"),
     RANGE_STREAM_FILTERED(Code.UNIMPLEMENTED, "RangeStream does not support revision filters"),
 
+    // MetaStore's own errors.
+    STANDBY(Code.FAILED_PRECONDITION, "metastore: cluster is a read-only standby"),
+    STANDBY_NOT_SEEDED(Code.UNAVAILABLE, "metastore: standby has no complete copy of its source yet"),
+    STANDBY_BEHIND(Code.UNAVAILABLE, "metastore: standby cannot reach the current revision of its source"),
+
     // Startup errors. Clients never see these.
 
     INVALID_AUTH_SIGNATURE_METHOD(Code.UNKNOWN, "auth: invalid auth signature method"),

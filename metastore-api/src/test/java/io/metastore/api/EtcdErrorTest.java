@@ -27,6 +27,10 @@ class EtcdErrorTest {
             REQUEST_TOO_LARGE | INVALID_ARGUMENT | etcdserver: request is too large
             TOO_MANY_REQUESTS | UNKNOWN | etcdserver: too many requests
             INVALID_CLIENT_API_VERSION | INVALID_ARGUMENT | etcdserver: invalid client api version
+            # Standby
+            STANDBY | FAILED_PRECONDITION | metastore: cluster is a read-only standby
+            STANDBY_NOT_SEEDED | UNAVAILABLE | metastore: standby has no complete copy of its source yet
+            STANDBY_BEHIND | UNAVAILABLE | metastore: standby cannot reach the current revision of its source
             # Lease
             LEASE_NOT_FOUND | NOT_FOUND | etcdserver: requested lease not found
             LEASE_EXIST | FAILED_PRECONDITION | etcdserver: lease already exists

@@ -80,7 +80,11 @@ record BackgroundServices(
                 expiry,
                 state.leases(),
                 limits::canRevoke,
-                new RaftLeader(raft, state::appliedIndex, threads.pool("lease-backlog", 1, BACKLOG_QUEUE)),
+                new RaftLeader(
+                        raft,
+                        () -> state.standby().getActive(),
+                        state::appliedIndex,
+                        threads.pool("lease-backlog", 1, BACKLOG_QUEUE)),
                 proposer::submit,
                 threads.replies(),
                 System::nanoTime,
@@ -150,7 +154,7 @@ record BackgroundServices(
         AutoCompactor compactor = new AutoCompactor(
                 config.autoCompaction(),
                 () -> state.store().currentRevision(),
-                () -> raft.leadership().self(),
+                () -> raft.leadership().self() && !state.standby().getActive(),
                 revision -> proposer.submit(new Command.Compact(CompactionRequest.newBuilder()
                                 .setRevision(revision)
                                 .build()))

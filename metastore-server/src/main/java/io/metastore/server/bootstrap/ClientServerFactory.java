@@ -31,6 +31,7 @@ import io.metastore.server.metrics.binder.MemberMetrics;
 import io.metastore.server.metrics.binder.MemoryMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
+import io.metastore.server.standby.Standby;
 import io.metastore.server.transport.FileDescriptorQuota;
 import io.metastore.storage.auth.AuthListener;
 import io.metastore.storage.auth.AuthState;
@@ -140,7 +141,7 @@ final class ClientServerFactory {
     }
 
     /** Builds the services. Does not block and needs no leader. */
-    Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry) {
+    Prepared prepare(ClientListeners listeners, long clusterId, WatchHub hub, ExpiryQueue expiry, Standby standby) {
         MemoryBudget memory = MemoryBudget.of(config);
         startAccounting(memory, expiry);
         ExecutorService readers = threads.pool("read", memory.readThreads(), READ_QUEUE);
@@ -169,6 +170,7 @@ final class ClientServerFactory {
                         config,
                         replica,
                         gate,
+                        standby,
                         new Services.Pools(readers, urgentReaders, threads.admin(), defrag),
                         headers,
                         background.space(),

@@ -40,6 +40,7 @@ import io.metastore.server.replication.ProposalService;
 import io.metastore.server.replication.Proposer;
 import io.metastore.server.replication.Replica;
 import io.metastore.server.replication.TimeoutCause;
+import io.metastore.server.standby.Standby;
 import io.metastore.server.tls.PeerClientTls;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
@@ -75,6 +76,7 @@ final class MemberStarter {
     private static final Duration LONG_APPLY = Duration.ofMillis(200);
 
     private static final int NAME_LOOKUP_QUEUE = 64;
+    private static final int PROMOTION_QUEUE = 4;
 
     private final ServerConfig config;
     private final MemoryBudget memory;
@@ -176,14 +178,16 @@ final class MemberStarter {
                 threads,
                 instrumentation.metrics(),
                 closer);
+        Standby standby = createStandby(cluster, replica, heap);
         ClientServerFactory.Prepared front = new ClientServerFactory(
                         config, replica, callers, background, threads, instrumentation, closer)
-                .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry());
+                .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry(), standby);
         front.serveMetrics(closing::isCompletedExceptionally);
 
         awaitReady(data, replica, peers.dataLossDetector(), callers);
         publish(cluster, replica, config.advertiseClientUrls());
         caughtUp.complete(null);
+        standby.start(instrumentation.metrics());
         MemoryEngineSwitch.finish(data, storage.engine(), replica.raft());
         background.startUpkeep(config, threads, replica, disk, heap, peers.hashes());
         RunningMember member = serve(front, storage, cluster, replica);
@@ -285,6 +289,12 @@ final class MemberStarter {
         HeapSizer.ofProcess(() -> applier.hasWorkedFor(LONG_APPLY), () -> flushWriteBuffers(state, stateDisk))
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
         return replica;
+    }
+
+    private Standby createStandby(Cluster cluster, Replica replica, HeapSpaceGuard heap) {
+        Standby.Threads own = new Standby.Threads(
+                threads.factory("standby"), threads.pool("promote", 1, PROMOTION_QUEUE), threads.replies());
+        return closer.register(new Standby(config, replica, cluster.identity().clusterId(), heap, own));
     }
 
     private ContinuousBackup startBackup(

@@ -14,6 +14,7 @@ import io.metastore.server.diagnostics.stats.StatsCommand;
 import io.metastore.server.logging.Fatal;
 import io.metastore.server.logging.LogSetup;
 import io.metastore.server.memory.MemoryBudget;
+import io.metastore.server.standby.StandbyCommand;
 import java.io.IOException;
 import java.security.Security;
 import java.util.List;
@@ -49,6 +50,10 @@ public final class Commands {
         if (!line.isEmpty() && line.get(0).equals(StatsCommand.NAME)) {
             logToStandardError();
             return StatsCommand.run(line.subList(1, line.size()), System.out, System.err);
+        }
+        if (!line.isEmpty() && line.get(0).equals(StandbyCommand.NAME)) {
+            logToStandardError();
+            return StandbyCommand.run(line.subList(1, line.size()), System.out, System.err);
         }
         if (line.size() == 3 && line.get(0).equals(TrainingClient.NAME)) {
             logToStandardError();

@@ -31,6 +31,9 @@ public final class Usage {
               metastore backup list | verify | deletes | export | restore
                 Inspect a continuous backup, or restore a revision or time. Use -h for options.
 
+              metastore standby status | promote
+                Show the lag of a standby (--standby-of), or make it writable. Use -h for options.
+
               metastore defrag | hashkv | check-import
                 Work on the files of a stopped member. Use -h for options.
 

@@ -67,7 +67,10 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
 
     @Override
     public long compactedRevision() {
-        return Math.max(0, state.store().compactedRevision());
+        // A standby has no history to give up, because it compacts only with its source.
+        return state.standby().getActive()
+                ? revision()
+                : Math.max(0, state.store().compactedRevision());
     }
 
     @Override

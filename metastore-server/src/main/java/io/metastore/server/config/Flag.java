@@ -546,6 +546,23 @@ public enum Flag {
             "",
             "Server-side encryption: AES256, aws:kms or aws:kms:dsse; default is the bucket's."),
     BACKUP_S3_SSE_KMS_KEY_ID(METASTORE, TEXT, "backup-s3-sse-kms-key-id", "", "KMS key for server-side encryption."),
+    STANDBY_OF(
+            METASTORE,
+            LIST,
+            "standby-of",
+            "",
+            "Client URLs of an etcd or MetaStore cluster to follow as a read-only standby."),
+    STANDBY_CACERT(METASTORE, TEXT, "standby-cacert", "", "CA bundle that verifies the standby's source."),
+    STANDBY_CERT(METASTORE, TEXT, "standby-cert", "", "Client certificate for the standby's source."),
+    STANDBY_KEY(METASTORE, TEXT, "standby-key", "", "Private key of --standby-cert."),
+    STANDBY_USER(METASTORE, TEXT, "standby-user", "", "User with the root role on the standby's source."),
+    STANDBY_PASSWORD_FILE(METASTORE, TEXT, "standby-password-file", "", "File with the password of --standby-user."),
+    STANDBY_VERIFY_INTERVAL(
+            METASTORE,
+            DURATION,
+            "standby-verify-interval",
+            "5m",
+            "Time between hash comparisons with the standby's source."),
     MAX_CONNECTIONS_PER_ADDRESS(
             METASTORE,
             UINT,

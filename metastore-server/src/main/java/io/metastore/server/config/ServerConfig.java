@@ -56,7 +56,8 @@ public record ServerConfig(
         Monitoring monitoring,
         long memoryBudgetBytes,
         Optional<BackupConfig> backup,
-        StorageTuning storageTuning) {
+        StorageTuning storageTuning,
+        Optional<StandbyConfig> standby) {
 
     /** The storage engine for the replicated state. */
     public enum StorageEngine {
@@ -165,7 +166,8 @@ public record ServerConfig(
                 monitoring,
                 memoryBudgetBytes,
                 backup,
-                StorageTuning.DEFAULT);
+                StorageTuning.DEFAULT,
+                Optional.empty());
     }
 
     /** Creates a configuration with the default memory budget and no continuous backup. */
@@ -369,7 +371,8 @@ public record ServerConfig(
                 Monitoring.from(options),
                 memoryBudget(typed),
                 BackupConfig.from(typed),
-                StorageTuning.from(typed));
+                StorageTuning.from(typed),
+                StandbyConfig.from(typed));
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }

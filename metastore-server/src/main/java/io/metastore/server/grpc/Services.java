@@ -53,6 +53,9 @@ import io.metastore.server.metrics.CallMetrics;
 import io.metastore.server.metrics.RequestMetrics;
 import io.metastore.server.replication.ReadGate;
 import io.metastore.server.replication.Replica;
+import io.metastore.server.standby.SeedGuard;
+import io.metastore.server.standby.Standby;
+import io.metastore.server.standby.StandbyService;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.state.StateMachine;
 import java.util.ArrayList;
@@ -102,6 +105,7 @@ public final class Services {
             ServerConfig config,
             Replica replica,
             ReadGate gate,
+            Standby standby,
             Pools pools,
             ResponseHeaders headers,
             SpaceAlarm space,
@@ -143,7 +147,11 @@ public final class Services {
         others.forEach(service -> services.add(ServerInterceptors.intercept(service, counted)));
         services.add(kvService(parts, checks).definition());
         List<ServerServiceDefinition> usual = new ArrayList<>();
-        for (BindableService service : List.of(leaseService(parts), maintenanceService(parts), authService(parts))) {
+        for (BindableService service : List.of(
+                leaseService(parts),
+                maintenanceService(parts),
+                authService(parts),
+                new StandbyService(parts.standby()))) {
             usual.add(ServerInterceptors.intercept(service, access, checks));
         }
         usual.add(ServerInterceptors.intercept(new HealthService(), access, checks));
@@ -165,6 +173,8 @@ public final class Services {
                     new ConcurrencyLimit(parts.config().bounds().concurrentRequests());
             services.replaceAll(service -> ServerInterceptors.intercept(service, concurrency));
         }
+        SeedGuard seeded = new SeedGuard(parts.replica().state());
+        services.replaceAll(service -> ServerInterceptors.intercept(service, seeded));
         services.forEach(Services::requireRules);
         services.forEach(service -> service.getMethods()
                 .forEach(method -> MetricsInterceptor.counters(calls, method.getMethodDescriptor())));
@@ -178,9 +188,10 @@ public final class Services {
         Executor readers = parts.pools().readers();
         ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
         UnaryCalls calls = new UnaryCalls(checks, budget, observers.calls(), observers.slow(), observers.audit());
+        ReadGate keys = parts.gate().after(parts.standby());
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
-                parts.gate(),
+                keys,
                 readers,
                 parts.headers(),
                 parts.access(),
@@ -190,8 +201,8 @@ public final class Services {
                 budget,
                 observers.calls(),
                 observers.audit());
-        ReadCalls reads = new ReadCalls(
-                state.store(), parts.gate(), readers, parts.headers(), parts.access(), observers.requests());
+        ReadCalls reads =
+                new ReadCalls(state.store(), keys, readers, parts.headers(), parts.access(), observers.requests());
         return new KvService(
                 state,
                 parts.replica().proposer(),

@@ -8,6 +8,7 @@ import io.metastore.api.rpc.AlarmType;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.config.Version;
 import io.metastore.server.replication.ReadGate;
+import io.metastore.server.standby.Standby;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.RangeQuery;
 import io.metastore.storage.state.StateMachine;
@@ -108,7 +109,11 @@ public final class Health {
             case SERIALIZABLE_READ -> read(answer);
             case LINEARIZABLE_READ -> {
                 Consumer<Throwable> failed = failure -> answer.complete(textOf(failure));
-                gate.linearizable(() -> read(answer), failed);
+                if (Standby.isIncomplete(state)) {
+                    answer.complete(EtcdError.STANDBY_NOT_SEEDED.text());
+                } else {
+                    gate.linearizable(() -> read(answer), failed);
+                }
             }
             case NON_LEARNER -> {
                 boolean learner = state.members().find(memberId).stream().anyMatch(member -> member.learner());

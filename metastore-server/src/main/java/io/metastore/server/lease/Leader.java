@@ -14,6 +14,11 @@ public interface Leader {
      */
     OptionalLong readyTerm();
 
+    /** Whether the cluster is a standby, whose leases only its source renews and expires. */
+    default boolean isStandby() {
+        return false;
+    }
+
     /**
      * Confirms leadership with a quorum. Completes once everything committed before the call is
      * also applied; inline if there are no peers to contact.

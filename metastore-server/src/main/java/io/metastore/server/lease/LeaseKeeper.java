@@ -137,6 +137,9 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
      */
     @Override
     public CompletableFuture<Long> renew(long id) {
+        if (leader.isStandby()) {
+            return failed(EtcdError.STANDBY);
+        }
         return leader.readyTerm().isEmpty() && leader.isElected() ? renewBeforeReady(id) : renewIfReady(id);
     }
 
@@ -169,6 +172,11 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
 
     @Override
     public CompletableFuture<LeaseTime> timeToLive(long id) {
+        if (leader.isStandby()) {
+            return CompletableFuture.completedFuture(leases.find(id)
+                    .map(lease -> new LeaseTime(lease.ttlSeconds(), lease.ttlSeconds()))
+                    .orElse(LeaseTime.UNKNOWN));
+        }
         return ifLeading(leader::confirm, () -> {
             OptionalLong left = queue.remainingNanos(id);
             Optional<Lease> lease = leases.find(id);
@@ -233,7 +241,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     /** Starts tracking expiry if needed, and returns the term; empty if this member is not a ready leader. */
     private OptionalLong countIfLeading() {
         synchronized (promotion) {
-            OptionalLong term = leader.readyTerm();
+            OptionalLong term = leader.isStandby() ? OptionalLong.empty() : leader.readyTerm();
             if (term.isEmpty()) {
                 queue.demote();
             } else if (!term.equals(promotedTerm) || !queue.isPrimary()) {

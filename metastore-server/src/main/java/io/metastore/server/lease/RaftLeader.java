@@ -5,20 +5,28 @@ import io.metastore.raft.RaftNode;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
  * Adapts the Raft node to the {@link Leader} interface.
  */
 public final class RaftLeader implements Leader {
+    private final BooleanSupplier standby;
     private final RaftNode raft;
     private final LeaseBacklog backlog;
     private final Executor logReader;
 
-    public RaftLeader(RaftNode raft, LongSupplier appliedIndex, Executor logReader) {
+    public RaftLeader(RaftNode raft, BooleanSupplier standby, LongSupplier appliedIndex, Executor logReader) {
         this.backlog = new LeaseBacklog(raft::readCommitted, appliedIndex);
         this.logReader = logReader;
+        this.standby = standby;
         this.raft = raft;
+    }
+
+    @Override
+    public boolean isStandby() {
+        return standby.getAsBoolean();
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.docs.GeneratedPage;
@@ -13,6 +14,7 @@ import io.metastore.server.metrics.Metrics;
 import io.metastore.server.metrics.Scrape;
 import io.metastore.server.metrics.binder.RaftMetrics;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.standby.StandbyMetrics;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,6 +50,7 @@ class MetricsReferenceTest {
     @Test
     void referenceIsUpToDate(@TempDir Path directory) throws Exception {
         add(snapshotTransfers());
+        add(standby());
         try (LocalCluster cluster = new LocalCluster(
                 directory, 1, Map.of(Flag.METRICS, "extensive", Flag.STRICT_RECONFIG_CHECK, "false"))) {
             LocalMember leader = cluster.awaitLeader();
@@ -76,6 +79,12 @@ class MetricsReferenceTest {
             assertThat(rows.containsKey(name)).as(name).isNotEqualTo(EtcdMetrics.isAbsent(name));
         }
         GeneratedPage.verify("docs/reference/metrics.md", INTRODUCTION + String.join("", rows.values()));
+    }
+
+    private static Scrape standby() {
+        Metrics metrics = new Metrics();
+        StandbyMetrics.bind(metrics, StandbyStatusResponse::getDefaultInstance, () -> true);
+        return Scrape.parse(metrics.text());
     }
 
     private static Scrape snapshotTransfers() {

@@ -9,6 +9,7 @@ import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.diagnostics.stats.StatsCommand;
+import io.metastore.server.standby.StandbyCommand;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -89,7 +90,8 @@ final class CommandChecker {
             return OfflineCommand.run(List.of(group, "--help"), out, out) == 0
                     && flags(arguments).allMatch(flag -> help.toString(UTF_8).contains(flag + "="));
         }
-        if (Set.of(SnapshotCommand.NAME, BackupCommand.NAME, StatsCommand.NAME).contains(group)) {
+        if (Set.of(SnapshotCommand.NAME, BackupCommand.NAME, StatsCommand.NAME, StandbyCommand.NAME)
+                .contains(group)) {
             if (arguments.size() == 1) {
                 return true;
             }
@@ -114,6 +116,7 @@ final class CommandChecker {
                 switch (group) {
                     case SnapshotCommand.NAME -> SnapshotCommand.run(arguments, out, out);
                     case BackupCommand.NAME -> BackupCommand.run(arguments, out, out);
+                    case StandbyCommand.NAME -> StandbyCommand.run(arguments, out, out);
                     default -> StatsCommand.run(arguments, out, out);
                 };
         return exitCode == 0 ? text.toString(UTF_8) : "";

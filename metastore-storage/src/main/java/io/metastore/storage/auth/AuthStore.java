@@ -109,6 +109,24 @@ public final class AuthStore {
         writeSettings(batch, enabled, revision);
     }
 
+    /** Apply thread: replaces the whole state. Users who keep their password stay logged in. */
+    public void replace(EngineBatch batch, boolean enabled, long revision, List<User> newUsers, List<Role> newRoles) {
+        SortedMap<String, User> users = new TreeMap<>(Names.ORDER);
+        SortedMap<String, Role> roles = new TreeMap<>(Names.ORDER);
+        newUsers.forEach(user -> users.put(user.getName().toStringUtf8(), user));
+        newRoles.forEach(role -> roles.put(role.getName().toStringUtf8(), role));
+        now.roles().keySet().forEach(name -> write(batch, ROLE, name, null));
+        now.users().forEach((name, before) -> {
+            write(batch, USER, name, null);
+            User after = users.get(name);
+            if (!enabled || after == null || !after.getPassword().equals(before.getPassword())) {
+                listeners.forEach(listener -> listener.loggedOut(name));
+            }
+        });
+        restore(batch, enabled, revision, users, roles);
+        now = new AuthState(enabled, revision, users, roles);
+    }
+
     private void write(EngineBatch batch, byte kind, String name, byte @Nullable [] value) {
         byte[] key = keyOf(kind, name);
         if (value == null) {

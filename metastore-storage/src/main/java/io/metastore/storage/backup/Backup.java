@@ -12,10 +12,13 @@ import io.metastore.storage.bolt.BoltStream;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.internal.StandbyRows;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.HistoryWalk;
 import io.metastore.storage.mvcc.RevisionBump;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Supplier;
@@ -148,9 +151,9 @@ public final class Backup implements AutoCloseable {
                 EtcdSchema.text(ClusterJson.configuration(memberStore.members())));
         meta.put(EtcdSchema.text(EtcdSchema.STORAGE_VERSION), EtcdSchema.text(storageVersion));
 
-        return List.of(
+        List<BoltBucket> buckets = new ArrayList<>(List.of(
                 history(state, measured),
-                BoltBucket.measured(EtcdSchema.LEASE, () -> new LeaseEntries(state)),
+                BoltBucket.measured(EtcdSchema.LEASE, () -> new RowEntries(state, Bucket.LEASE, null, null)),
                 table(EtcdSchema.META, meta),
                 table(EtcdSchema.ALARM, alarms),
                 table(EtcdSchema.CLUSTER, cluster),
@@ -158,7 +161,13 @@ public final class Backup implements AutoCloseable {
                 table(EtcdSchema.MEMBERS_REMOVED, removed),
                 table(EtcdSchema.AUTH, settings),
                 table(EtcdSchema.AUTH_USERS, users),
-                table(EtcdSchema.AUTH_ROLES, roles));
+                table(EtcdSchema.AUTH_ROLES, roles)));
+        if (StandbyRows.decode(state.get(Bucket.META, StandbyRows.stateKey())).getActive()) {
+            buckets.add(BoltBucket.measured(
+                    StandbyRows.BACKUP_BUCKET,
+                    () -> new RowEntries(state, Bucket.META, StandbyRows.start(), StandbyRows.end())));
+        }
+        return buckets;
     }
 
     private static BoltBucket history(EngineSnapshot state, boolean measured) {

@@ -2,29 +2,28 @@ package io.metastore.storage.backup;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.metastore.api.rpc.AlarmMember;
-import io.metastore.api.rpc.Role;
-import io.metastore.api.rpc.User;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.bolt.BoltVisitor;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.cluster.MemberStore;
+import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.internal.StandbyRows;
 import io.metastore.storage.lease.Lease;
 import io.metastore.storage.lease.Lessor;
 import io.metastore.storage.mvcc.CompactionMarks;
 import io.metastore.storage.mvcc.HistoryImport;
 import io.metastore.storage.mvcc.Key;
+import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.mvcc.RevisionBump;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
@@ -34,7 +33,6 @@ import java.util.function.LongConsumer;
  */
 public final class Restore {
     private static final int LEASES_AT_ONCE = 1 << 14;
-    private static final int REVISION_BYTES = 2 * Long.BYTES + 1;
 
     private final KvEngine engine;
     private final Lessor lessor;
@@ -42,15 +40,8 @@ public final class Restore {
     private final HistoryImport history;
     private final LongConsumer progress;
 
-    private long scheduledCompaction = -1;
-    private long finishedCompaction = -1;
     /** The revision of the latest {@link RevisionBump}. */
     private long emptyRevision;
-
-    private boolean authEnabled;
-    private long authRevision = 1;
-    private final Map<String, User> users = new LinkedHashMap<>();
-    private final Map<String, Role> roles = new LinkedHashMap<>();
 
     private Restore(KvEngine engine, LongConsumer progress) {
         this.engine = engine;
@@ -72,14 +63,25 @@ public final class Restore {
             throws IOException {
         Restore restore = new Restore(engine, progress);
         file.walk(restore.new Entries());
-        restore.finish(members, bumpRevision);
+        restore.finish(new EtcdSnapshotReader(file), members, bumpRevision);
     }
 
-    private void finish(List<Member> members, long bumpRevision) throws DamagedSnapshotException {
+    /** Adds the state of a standby, which {@link #into} omits, so that the standby's log can be replayed. */
+    public static void standbyState(KvEngine engine, BoltFile file) throws IOException {
+        new EtcdSnapshotReader(file).walk(StandbyRows.BACKUP_BUCKET, (key, value) -> {
+            EngineBatch row = engine.newBatch();
+            row.put(Bucket.META, key, value);
+            engine.write(row);
+        });
+    }
+
+    private void finish(EtcdSnapshotReader reader, List<Member> members, long bumpRevision) throws IOException {
+        CompactionMarks marks = reader.compaction();
+        long scheduledCompaction = marks.scheduled();
         if (bumpRevision > 0) {
             // After an earlier bump, only the compaction marks record the current revision.
-            long compacted = Math.max(scheduledCompaction, finishedCompaction);
-            long newest = Math.max(Math.max(history.newest(), emptyRevision), compacted);
+
+            long newest = Math.max(Math.max(history.newest(), emptyRevision), scheduledCompaction);
             if (bumpRevision > Long.MAX_VALUE - 1 - newest) {
                 throw new DamagedSnapshotException(
                         String.format(Locale.ROOT, "revision %d cannot be bumped by %d", newest, bumpRevision));
@@ -91,12 +93,13 @@ public final class Restore {
             throw new DamagedSnapshotException(
                     String.format(Locale.ROOT, "the record at revision %d has no key", emptyRevision));
         }
-        history.finish(new CompactionMarks(Math.max(scheduledCompaction, finishedCompaction), finishedCompaction));
+        history.finish(new CompactionMarks(scheduledCompaction, marks.finished()));
         if (emptyRevision != RevisionBump.NONE) {
             RevisionBump.write(batch, emptyRevision);
         }
         lessor.detachFromUnknown(batch);
-        AuthStore.restore(batch, authEnabled, authRevision, users, roles);
+        EtcdSnapshotReader.Auth auth = reader.auth();
+        AuthStore.restore(batch, auth.enabled(), auth.revision(), auth.users(), auth.roles());
         MemberStore memberStore = new MemberStore(engine);
         members.forEach(member -> memberStore.put(batch, member));
         write();
@@ -106,14 +109,6 @@ public final class Restore {
         engine.write(batch);
         batch.clear();
         lessor.publish();
-    }
-
-    private static long revisionOf(byte[] key) throws DamagedSnapshotException {
-        if (key.length < REVISION_BYTES || key[Long.BYTES] != '_') {
-            throw new DamagedSnapshotException(
-                    String.format(Locale.ROOT, "a key of %d bytes is not a revision", key.length));
-        }
-        return ByteBuffer.wrap(key).getLong();
     }
 
     /** Updates lease attachments while the history is imported. */
@@ -175,38 +170,22 @@ public final class Restore {
                     AlarmMember alarm = AlarmMember.parseFrom(key);
                     alarms.activate(batch, alarm.getMemberID(), alarm.getAlarmValue());
                 }
-                case EtcdSchema.META -> meta(text(key), value);
-                case EtcdSchema.AUTH -> auth(text(key), value);
-                case EtcdSchema.AUTH_USERS -> users.put(text(key), User.parseFrom(value));
-                case EtcdSchema.AUTH_ROLES -> roles.put(text(key), Role.parseFrom(value));
-                default -> {} // about the former cluster, or unknown to this release
+                case StandbyRows.BACKUP_BUCKET -> {
+                    if (Arrays.equals(key, StandbyRows.stateKey())
+                            && StandbyRows.decode(value).getSeeds() == 0) {
+                        throw new DamagedSnapshotException("the data is from a standby that had not finished seeding");
+                    }
+                }
+                default -> {} // read later, about the former cluster, or unknown to this release
             }
         }
 
         private void change(byte[] key, byte[] value) throws DamagedSnapshotException {
-            long main = revisionOf(key);
-            boolean isTombstone = key.length > REVISION_BYTES && key[REVISION_BYTES] == 't';
+            Revision at = EtcdSnapshotReader.revisionOf(key);
             if (value.length == 0) {
-                emptyRevision = main;
-                return;
-            }
-            long sub = ByteBuffer.wrap(key).getLong(Long.BYTES + 1);
-            history.add(main, sub, isTombstone, value);
-        }
-
-        private void meta(String name, byte[] value) throws DamagedSnapshotException {
-            if (name.equals(EtcdSchema.SCHEDULED_COMPACTION)) {
-                scheduledCompaction = revisionOf(value);
-            } else if (name.equals(EtcdSchema.FINISHED_COMPACTION)) {
-                finishedCompaction = revisionOf(value);
-            }
-        }
-
-        private void auth(String name, byte[] value) {
-            if (name.equals(EtcdSchema.AUTH_ENABLED)) {
-                authEnabled = value.length == 1 && value[0] == 1;
-            } else if (name.equals(EtcdSchema.AUTH_REVISION)) {
-                authRevision = ByteBuffer.wrap(value).getLong();
+                emptyRevision = at.main();
+            } else {
+                history.add(at.main(), at.sub(), EtcdSnapshotReader.isTombstone(key), value);
             }
         }
 
@@ -215,10 +194,6 @@ public final class Restore {
                 inBatch = 0;
                 write();
             }
-        }
-
-        private String text(byte[] bytes) {
-            return new String(bytes, StandardCharsets.UTF_8);
         }
     }
 }

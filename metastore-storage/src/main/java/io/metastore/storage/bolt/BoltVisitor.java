@@ -13,4 +13,9 @@ public interface BoltVisitor {
     void bucket(byte[] name) throws IOException;
 
     void entry(byte[] key, byte[] value) throws IOException;
+
+    /** Whether to skip the bucket that was just started, without reading or checking its pages. */
+    default boolean skipsBucket() {
+        return false;
+    }
 }

@@ -83,6 +83,9 @@ final class TreeWalk {
                         String.format(Locale.ROOT, "page %d: entry %d is not a bucket", leaf.id(), index));
             }
             visitor.bucket(name);
+            if (visitor.skipsBucket()) {
+                return;
+            }
             long root = ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN).getLong();
             BoltPage top = root == 0
                     ? new BoltPage(leaf.id(), Arrays.copyOfRange(value, BoltFormat.BUCKET_BYTES, value.length))

@@ -264,6 +264,15 @@ public final class MvccStore implements AutoCloseable {
     }
 
     /**
+     * The HashKV that a store with the same history computes once it has compacted to {@code compactRevision}.
+     *
+     * @throws EtcdException COMPACTED or FUTURE_REVISION, for either revision
+     */
+    public int hashKv(long revision, long compactRevision) {
+        return hashes.hashKv(revision, compactRevision);
+    }
+
+    /**
      * The hashes of recent compactions, newest first, each computed before erasing.
      */
     public List<KvHash> compactionHashes() {

@@ -3,6 +3,7 @@ package io.metastore.storage.mvcc;
 import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
+import io.metastore.api.rpc.KeyValue;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.EngineBatch;
 import io.metastore.storage.mvcc.internal.cache.ValueLoader;
@@ -76,6 +77,7 @@ public final class WriteTxn implements ReadView {
     private int records;
     private long stagedRevision;
     private boolean streamsChanges;
+    private boolean skipsRevisions;
 
     private long lastRevision;
     private long compactMark;
@@ -160,6 +162,57 @@ public final class WriteTxn implements ReadView {
             count++;
         }
         return count;
+    }
+
+    /**
+     * Writes another store's change at its original position, which may skip revisions and sub revisions.
+     *
+     * @throws IllegalArgumentException if the position is not {@linkplain #isAhead ahead}, or a deleted key is not live
+     */
+    public void copy(Revision at, boolean tombstone, KeyValue change) {
+        Key key = Key.of(change.getKey());
+        KeyVersion before = newest(key);
+        boolean live = before != null && !before.isTombstone();
+        if (!isAhead(at) || (tombstone && !live)) {
+            throw new IllegalArgumentException("cannot copy the change at " + at + " after revision " + revision());
+        }
+        if (at.main() > revision()) {
+            // Staged here, while revision() still names the newest record.
+            stageIfFull();
+            skipsRevisions |= at.main() > revision() + 1;
+            lastRevision = at.main() - 1;
+        }
+        sub = at.sub();
+        if (tombstone) {
+            operations.deletes.increment();
+            add(key, KeyValues.encodeTombstone(key), RecordHeader.Kind.TOMBSTONE, before);
+            return;
+        }
+        operations.puts.increment();
+        operations.putBytes.add((long) key.length() + change.getValue().size());
+        byte[] keyValue = KeyValues.encode(
+                key, change.getCreateRevision(), at.main(), change.getVersion(), change.getValue(), change.getLease());
+        add(key, keyValue, live ? RecordHeader.Kind.UPDATE : RecordHeader.Kind.CREATION, before);
+    }
+
+    /** Whether the position follows all changes so far, and is not in a finished revision. */
+    public boolean isAhead(Revision at) {
+        return at.main() > lastRevision && at.sub() >= (at.main() == lastRevision + 1 ? sub : 0);
+    }
+
+    /** Finishes the command, and compacts to a revision. If that is in the future, it becomes the current revision. */
+    public void compactGap(long revision) {
+        end();
+        skipsRevisions = true;
+        lastRevision = Math.max(lastRevision, revision);
+        if (revision > compactMark) {
+            scheduleCompaction(revision, false);
+        }
+    }
+
+    /** Whether the open batch leaves a gap in history, so that its changes are not a complete stream of events. */
+    public boolean skipsRevisions() {
+        return skipsRevisions;
     }
 
     /** Replaces each version in the list by the same version with its value. Faster than loading them one by one. */
@@ -278,8 +331,11 @@ public final class WriteTxn implements ReadView {
             throw new EtcdException(EtcdError.FUTURE_REVISION);
         }
         long toHash = liveKeys + revision - Math.max(0, compactMark);
-        compactions.add(
-                new Erasure.Job(compactMark, revision, toHash <= store.config().hashedRecords()));
+        scheduleCompaction(revision, toHash <= store.config().hashedRecords());
+    }
+
+    private void scheduleCompaction(long revision, boolean hashed) {
+        compactions.add(new Erasure.Job(compactMark, revision, hashed));
         compactMark = revision;
         Meta.SCHEDULED_COMPACTION.put(otherRows, revision);
     }
@@ -322,6 +378,12 @@ public final class WriteTxn implements ReadView {
         compactions.clear();
     }
 
+    private void stageIfFull() {
+        if (chunkBytes > (stagedRevision == 0 ? maxChunkBytes : Math.min(maxChunkBytes, LATER_CHUNK_BYTES))) {
+            stage();
+        }
+    }
+
     private void stage() {
         putNewestVersions();
         store.stage(otherRows, pending, deltas);
@@ -357,6 +419,7 @@ public final class WriteTxn implements ReadView {
         records = 0;
         stagedRevision = 0;
         streamsChanges = false;
+        skipsRevisions = false;
     }
 
     private void clearChunk() {
@@ -388,9 +451,7 @@ public final class WriteTxn implements ReadView {
 
     private KeyVersion add(Key key, byte[] keyValue, RecordHeader.Kind kind, @Nullable KeyVersion before) {
         // Checked before the change, so that a single large value takes the normal path.
-        if (chunkBytes > (stagedRevision == 0 ? maxChunkBytes : Math.min(maxChunkBytes, LATER_CHUNK_BYTES))) {
-            stage();
-        }
+        stageIfFull();
         streamsChanges |= eventBytes > MAX_EVENT_BYTES;
         // A tombstone below the published compact revision may be erased. The revision pending in this batch
         // does not count: readers follow the link until the batch is published.

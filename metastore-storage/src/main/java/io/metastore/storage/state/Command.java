@@ -1,6 +1,7 @@
 package io.metastore.storage.state;
 
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
@@ -341,6 +342,20 @@ public sealed interface Command {
         @Override
         public Outcome applyTo(StateTxn txn) {
             return txn.setDowngrade(target);
+        }
+    }
+
+    /** A step of following another cluster. It may have many revisions. */
+    record Standby(StandbyStep step) implements Command {
+        @Override
+        public Outcome applyTo(StateTxn txn) {
+            return txn.standby().apply(step) ? txn.applied() : new Outcome.Rejected(EtcdError.LEADER_CHANGED);
+        }
+
+        /** Omits values and password hashes. */
+        @Override
+        public String toString() {
+            return "Standby[" + step.getKindCase() + "]";
         }
     }
 

@@ -267,6 +267,9 @@ public final class CommandCodec {
                             .setToken(login.token())
                             .build());
         }
+        if (command instanceof Command.Standby standby) {
+            return new Payload(LogCommand.STANDBY_FIELD_NUMBER, standby.step());
+        }
         if (command instanceof Command.NoOp) {
             return new Payload(LogCommand.NO_OP_FIELD_NUMBER, io.metastore.api.log.NoOp.getDefaultInstance());
         }
@@ -302,6 +305,7 @@ public final class CommandCodec {
                 && command.getSetDowngrade().getUnknownFields().isEmpty()
                 && command.getLogIn().getUnknownFields().isEmpty()
                 && MemberChangeCodec.isKnown(command)
+                && (!command.hasStandby() || StandbySteps.isKnown(command.getStandby()))
                 && command.getCaller().getUnknownFields().isEmpty();
         if (!known) {
             throw unknown(command);
@@ -331,6 +335,7 @@ public final class CommandCodec {
             case SET_DOWNGRADE ->
                 new Command.SetDowngrade(
                         ClusterVersion.parse(command.getSetDowngrade().getTarget()));
+            case STANDBY -> new Command.Standby(command.getStandby());
             case NO_OP -> new Command.NoOp();
             case LOG_IN ->
                 new Command.LogIn(

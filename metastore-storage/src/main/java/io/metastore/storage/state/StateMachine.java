@@ -1,6 +1,7 @@
 package io.metastore.storage.state;
 
 import io.metastore.api.EtcdError;
+import io.metastore.api.log.StandbyState;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.auth.Caller;
@@ -48,6 +49,7 @@ public final class StateMachine implements AutoCloseable {
     private final AlarmStore alarms;
     private final MemberStore members;
     private final AuthStore auth;
+    private final StandbyStore standby;
     private final List<ChangeListener> listeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger openBackups = new AtomicInteger();
     private final AtomicInteger defragmentations = new AtomicInteger();
@@ -74,8 +76,9 @@ public final class StateMachine implements AutoCloseable {
         this.alarms = new AlarmStore(engine);
         this.members = new MemberStore(engine);
         this.auth = new AuthStore(engine);
+        this.standby = new StandbyStore(engine);
         this.writer = store.writer();
-        this.txn = new StateTxn(writer, leases, alarms, members, auth);
+        this.txn = new StateTxn(writer, leases, alarms, members, auth, standby);
         this.publishedCompaction = store.compactedRevision();
         this.applied = AppliedMark.read(engine);
     }
@@ -98,6 +101,9 @@ public final class StateMachine implements AutoCloseable {
      */
     public Outcome apply(Command command, long index, long term) {
         batchOpen = true;
+        if (standby.now().getActive() && StandbySteps.isLocalWrite(command)) {
+            return new Outcome.Rejected(EtcdError.STANDBY);
+        }
         Optional<EtcdError> alarm = refusalByAlarm(command);
         if (alarm.isPresent()) {
             return new Outcome.Rejected(alarm.get());
@@ -131,7 +137,12 @@ public final class StateMachine implements AutoCloseable {
      * Whether the open batch is large enough that it should be committed before applying more.
      */
     public boolean isBatchLarge() {
-        return writer.isLarge();
+        return writer.isLarge() || standby.hasChangedSpool();
+    }
+
+    /** Like {@link #standby}, including the open batch. */
+    public StandbyState pendingStandby() {
+        return standby.now();
     }
 
     /**
@@ -144,14 +155,21 @@ public final class StateMachine implements AutoCloseable {
             throw new IllegalStateException(String.format(Locale.ROOT, "commit of %s after %s", mark, applied));
         }
         mark.write(writer.batch());
+        boolean skipsRevisions = writer.skipsRevisions();
         List<Change> changes = writer.publish();
         leases.publish();
         alarms.publish();
         members.publish();
         auth.publish();
+        standby.publish();
         applied = mark;
         batchOpen = false;
-        tellListeners(changes);
+        if (skipsRevisions) {
+            publishedCompaction = store.compactedRevision();
+            listeners.forEach(ChangeListener::reset);
+        } else {
+            tellListeners(changes);
+        }
         writer.startCompactions();
     }
 
@@ -189,6 +207,7 @@ public final class StateMachine implements AutoCloseable {
         alarms.reload();
         members.reload();
         auth.reload();
+        standby.reload();
         publishedCompaction = store.compactedRevision();
         applied = AppliedMark.read(engine);
         listeners.forEach(ChangeListener::reset);
@@ -222,6 +241,11 @@ public final class StateMachine implements AutoCloseable {
 
     public AuthStore auth() {
         return auth;
+    }
+
+    /** The cluster's role and progress as a standby; one volatile read. */
+    public StandbyState standby() {
+        return standby.published();
     }
 
     /**

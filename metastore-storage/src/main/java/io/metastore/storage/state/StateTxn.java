@@ -46,6 +46,7 @@ public final class StateTxn {
     private final MemberStore members;
     private final MemberChanges memberChanges;
     private final AuthStore auth;
+    private final StandbySteps standby;
     private long index;
     private long term;
     private final ResponseTooLargeException unwanted = new ResponseTooLargeException(1, 0);
@@ -53,13 +54,20 @@ public final class StateTxn {
     // Set if the current command's response is too large to build.
     private @Nullable ResponseTooLargeException unanswerable;
 
-    StateTxn(WriteTxn keys, Lessor leases, AlarmStore alarms, MemberStore members, AuthStore auth) {
+    StateTxn(
+            WriteTxn keys,
+            Lessor leases,
+            AlarmStore alarms,
+            MemberStore members,
+            AuthStore auth,
+            StandbyStore standby) {
         this.keys = keys;
         this.leases = leases;
         this.alarms = alarms;
         this.members = members;
         this.memberChanges = new MemberChanges(keys, members);
         this.auth = auth;
+        this.standby = new StandbySteps(standby, keys, leases, alarms, auth);
     }
 
     void begin(long entryIndex, long entryTerm) {
@@ -305,6 +313,10 @@ public final class StateTxn {
      */
     private static boolean isAlarm(AlarmType type) {
         return type == AlarmType.NOSPACE || type == AlarmType.CORRUPT;
+    }
+
+    StandbySteps standby() {
+        return standby;
     }
 
     MemberChanges members() {

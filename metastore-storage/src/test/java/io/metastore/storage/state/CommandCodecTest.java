@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.metastore.api.log.LogCommand;
 import io.metastore.api.log.LogEntry;
+import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleDeleteRequest;
@@ -80,6 +81,8 @@ class CommandCodecTest {
                 new Command.SetDowngrade(Optional.of(new ClusterVersion(3, 6))),
                 new Command.SetDowngrade(Optional.empty()),
                 new Command.NoOp(),
+                new Command.Standby(
+                        StandbyStep.newBuilder().setSession(-1).setCompact(7).build()),
                 new Command.LogIn("alice", "abcdefghijklmnop"),
                 new Command.Asked(new Caller("alice", 7), new Command.Put(Txns.put("a=1"))),
                 new Command.Asked(Caller.NOBODY, new Command.Put(Txns.put("a=1"))),

@@ -16,6 +16,7 @@ import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +54,10 @@ public final class ContinuousBackup implements AutoCloseable {
         MemberDirectory directory =
                 new MemberDirectory(storage, config.name(), config.dataDir().resolve("member"), disks);
         long bufferBytes = MemoryBudget.of(config).proposalBytes();
-        return new ContinuousBackup(backup, directory, state, clusterId, bufferBytes, threads, InstantSource.system());
+        BooleanSupplier awaitsSeed = () -> state.standby().getSeeds() == 0
+                && (config.standby().isPresent() || state.standby().getActive());
+        return new ContinuousBackup(
+                backup, directory, state, clusterId, bufferBytes, threads, InstantSource.system(), awaitsSeed);
     }
 
     ContinuousBackup(
@@ -63,12 +67,13 @@ public final class ContinuousBackup implements AutoCloseable {
             long clusterId,
             long bufferBytes,
             ThreadFactory threads,
-            InstantSource clock) {
+            InstantSource clock,
+            BooleanSupplier awaitsSeed) {
         this.config = config;
         this.directory = directory;
         buffer = new EntryBuffer(state, clock, bufferBytes);
         sync = new SyncMonitor(clock);
-        increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock);
+        increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed);
         snapshots = new SnapshotLoop(config, directory, state, increments, clock);
         incrementThread = threads.newThread(increments);
         snapshotThread = threads.newThread(snapshots);

@@ -29,6 +29,7 @@ final class EntryBuffer implements EntryListener {
     private Position start;
 
     private long replayIndex;
+    private long seeds;
     private @Nullable String endReason = "not started";
 
     /** @param endReason why no entries follow these, if so */
@@ -41,6 +42,7 @@ final class EntryBuffer implements EntryListener {
         this.wakeBytes = Math.min(INCREMENT_BYTES, maxBytes / 4);
         this.last = positionOfState();
         this.start = last;
+        this.seeds = state.standby().getSeeds();
     }
 
     @Override
@@ -49,6 +51,10 @@ final class EntryBuffer implements EntryListener {
         // Sequence numbers start at a random value in each process.
         long entryId = origin == null ? last.entryId() : origin.sequence();
         last = new Position(index, term, state.pendingRevision(), entryId, clock.millis());
+        if (state.pendingStandby().getSeeds() != seeds && index > replayIndex) {
+            end("the standby was seeded"); // a chain must have every revision
+        }
+        seeds = state.pendingStandby().getSeeds();
         if (endReason == null && isFull()) {
             discardReplayed();
         }
@@ -67,6 +73,7 @@ final class EntryBuffer implements EntryListener {
     @Override
     public synchronized void stateReplaced() {
         last = positionOfState();
+        seeds = state.standby().getSeeds();
         end("the member loaded a Raft snapshot");
     }
 

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
 /** Writes the buffered entries as increments, and starts a new chain after any entry is lost. */
 final class IncrementLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(IncrementLoop.class);
+    private static final long SEED_POLL_MILLIS = 20;
 
     private final MemberDirectory directory;
     private final EntryBuffer buffer;
@@ -25,6 +27,8 @@ final class IncrementLoop implements Runnable {
     private final long clusterId;
     private final InstantSource clock;
     private final Position first;
+    private final BooleanSupplier awaitsSeed;
+    private final boolean startedUnseeded;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private final AtomicLong interruptions = new AtomicLong();
     private volatile @Nullable OpenChain chain;
@@ -37,7 +41,10 @@ final class IncrementLoop implements Runnable {
             SyncMonitor sync,
             Duration interval,
             long clusterId,
-            InstantSource clock) {
+            InstantSource clock,
+            BooleanSupplier awaitsSeed) {
+        this.awaitsSeed = awaitsSeed;
+        this.startedUnseeded = awaitsSeed.getAsBoolean();
         this.directory = directory;
         this.buffer = buffer;
         this.sync = sync;
@@ -95,7 +102,8 @@ final class IncrementLoop implements Runnable {
                         directory.path(),
                         first.revision());
             }
-            for (Position start = resumption.start(); start != null; start = beginUnlessStopped()) {
+            Position start = chain == null && startedUnseeded ? beginAfterSeed() : resumption.start();
+            for (; start != null; start = beginUnlessStopped()) {
                 String reason;
                 try {
                     OpenChain resumed = chain;
@@ -115,6 +123,17 @@ final class IncrementLoop implements Runnable {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** A standby's states before the end of its first seed must not be restorable. */
+    private @Nullable Position beginAfterSeed() throws InterruptedException {
+        buffer.end("the standby is not seeded");
+        while (awaitsSeed.getAsBoolean()) {
+            if (stopped.await(SEED_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+                return null;
+            }
+        }
+        return beginUnlessStopped();
     }
 
     private Resumption resume() throws InterruptedException {

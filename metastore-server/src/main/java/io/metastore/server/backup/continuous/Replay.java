@@ -1,6 +1,9 @@
 package io.metastore.server.backup.continuous;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.api.log.SourceRecord;
+import io.metastore.api.log.SourceRecords;
+import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.server.backup.LocalCopy;
 import io.metastore.server.backup.OfflineBudget;
@@ -10,6 +13,7 @@ import io.metastore.server.backup.SnapshotChecksum;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.Version;
 import io.metastore.storage.backup.Backup;
+import io.metastore.storage.backup.Restore;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.mvcc.HistoryWalk;
@@ -21,6 +25,9 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Rebuilds past states by applying a span's entries to one of its snapshots. Each instance runs once. */
@@ -54,6 +61,7 @@ final class Replay implements AutoCloseable {
             try (BoltFile file = BoltFile.open(copy.path())) {
                 progress.begin("loading", file.totalBytes());
                 StateMachine.restore(engine, file, List.of(), 0, position.index(), position.term(), progress::at);
+                Restore.standbyState(engine, file);
             }
         }
         state = StateMachine.open(engine, OfflineBudget.store().withCompaction(COMPACTION_BATCH, Duration.ZERO));
@@ -192,9 +200,26 @@ final class Replay implements AutoCloseable {
     }
 
     private static Stream<Command> singleRevisions(Command command) {
+        if (command instanceof Command.Standby standby && standby.step().hasRecords()) {
+            return singleRevisions(standby.step());
+        }
         return command instanceof Command.RevokeExpired expired
                 ? expired.ids().stream().map(id -> new Command.RevokeExpired(List.of(id), expired.term()))
                 : Stream.of(command);
+    }
+
+    /** The parts take the sequence numbers of later steps, which a split entry never precedes. */
+    private static Stream<Command> singleRevisions(StandbyStep step) {
+        Map<Long, List<SourceRecord>> revisions = step.getRecords().getRecordsList().stream()
+                .collect(Collectors.groupingBy(SourceRecord::getRevision, TreeMap::new, Collectors.toList()));
+        List<Command> parts = new ArrayList<>();
+        for (List<SourceRecord> records : revisions.values()) {
+            parts.add(new Command.Standby(step.toBuilder()
+                    .setSequence(step.getSequence() + parts.size())
+                    .setRecords(SourceRecords.newBuilder().addAllRecords(records))
+                    .build()));
+        }
+        return parts.stream();
     }
 
     private static List<Command> commands(AppliedEntry entry) {

@@ -11,6 +11,7 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.api.standby.StandbyGrpc;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -67,6 +68,8 @@ public enum AccessRule {
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
                 MaintenanceGrpc.getStatusMethod());
         USER_OF_VALID.is(LeaseGrpc.getLeaseGrantMethod(), ClusterGrpc.getMemberListMethod());
+        USER.is(StandbyGrpc.getStatusMethod());
+        ADMIN.is(StandbyGrpc.getPromoteMethod());
         ALARM.is(MaintenanceGrpc.getAlarmMethod());
         ADMIN.is(
                 KVGrpc.getCompactMethod(),

@@ -85,7 +85,14 @@ final class BackedUpStore implements AutoCloseable {
             return thread;
         };
         backup = new ContinuousBackup(
-                config, directory, state, clusterId, 1 << 20, factory, () -> Instant.ofEpochMilli(millis.get()));
+                config,
+                directory,
+                state,
+                clusterId,
+                1 << 20,
+                factory,
+                () -> Instant.ofEpochMilli(millis.get()),
+                () -> false);
     }
 
     /** Unlike a member, waits for the threads however slow the disk is. */

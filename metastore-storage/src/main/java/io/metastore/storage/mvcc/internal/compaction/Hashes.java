@@ -42,6 +42,15 @@ public final class Hashes {
         });
     }
 
+    /** Computes the hash under another compact revision, which must not be below the store's. */
+    public int hashKv(long revision, long compactRevision) {
+        return ReadTxn.run(store, txn -> {
+            txn.requireReadable(revision);
+            txn.requireReadable(compactRevision);
+            return new KvHasher(txn, compactRevision, revision).hashLive();
+        });
+    }
+
     /** Hashes all replicated buckets at the current revision. */
     public int hashState() {
         return ReadTxn.run(store, txn -> hasher(txn, txn.revision()).hashState(store.rows()));

@@ -7,25 +7,28 @@ import io.metastore.storage.engine.EngineReader;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Streams the leases, which may be many and are already stored in etcd's format.
- */
-final class LeaseEntries implements BoltEntries {
+/** Streams a range of rows as they are stored. */
+final class RowEntries implements BoltEntries {
     private final EngineReader engine;
+    private final Bucket bucket;
+    private final byte @Nullable [] to;
     private @Nullable Cursor cursor;
     private byte @Nullable [] from;
     private byte[] key = {};
     private byte[] value = {};
 
-    LeaseEntries(EngineReader engine) {
+    RowEntries(EngineReader engine, Bucket bucket, byte @Nullable [] from, byte @Nullable [] to) {
         this.engine = engine;
+        this.bucket = bucket;
+        this.from = from;
+        this.to = to;
     }
 
     @Override
     public boolean next() {
         Cursor open = cursor;
         if (open == null) {
-            open = engine.cursor(Bucket.LEASE, from, null);
+            open = engine.cursor(bucket, from, to);
             cursor = open;
         }
         if (!open.next()) {
@@ -61,8 +64,8 @@ final class LeaseEntries implements BoltEntries {
         if (cursor != null) {
             cursor.close();
             cursor = null;
-            // IDs have a fixed length, so appending a zero byte gives a lower bound for the next ID.
-            from = key.length == 0 ? null : Arrays.copyOf(key, key.length + 1);
+            // Appending a zero byte gives the smallest key after this one.
+            from = key.length == 0 ? from : Arrays.copyOf(key, key.length + 1);
         }
     }
 

@@ -1,0 +1,67 @@
+package io.metastore.server.standby;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.metastore.api.log.SourceRecord;
+import io.metastore.api.rpc.KeyValue;
+import io.metastore.storage.engine.EngineSnapshot;
+import io.metastore.storage.mvcc.HistoryWalk;
+import io.metastore.storage.mvcc.MvccStore;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the standby's own history in pages, so that the caller holds no engine cursor while it waits. Not thread-safe. */
+final class LocalHistory implements AutoCloseable {
+    private static final int PAGE_BYTES = 64 << 10;
+
+    private final EngineSnapshot snapshot;
+    private final HistoryWalk walk;
+    private final Deque<SourceRecord> page = new ArrayDeque<>();
+    private boolean exhausted;
+
+    LocalHistory(MvccStore store, long firstRevision) {
+        snapshot = store.snapshot();
+        walk = new HistoryWalk(snapshot, firstRevision);
+    }
+
+    /** Returns the next record if it is at or before the position. */
+    @Nullable
+    SourceRecord nextUpTo(long revision, long sub) {
+        if (page.isEmpty()) {
+            readPage();
+        }
+        SourceRecord next = page.peek();
+        boolean due =
+                next != null && (next.getRevision() == revision ? next.getSub() <= sub : next.getRevision() < revision);
+        return due ? page.remove() : null;
+    }
+
+    private void readPage() {
+        try {
+            for (int bytes = 0; bytes < PAGE_BYTES && !exhausted; bytes += walk.keyValueLength()) {
+                exhausted = !walk.next();
+                if (!exhausted) {
+                    page.add(SourceRecord.newBuilder()
+                            .setRevision(walk.revision())
+                            .setSub(ByteBuffer.wrap(walk.revisionKey()).getLong(Long.BYTES + 1))
+                            .setDeleted(walk.isTombstone())
+                            .setKv(KeyValue.parser()
+                                    .parseFrom(walk.stored(), walk.keyValueStart(), walk.keyValueLength()))
+                            .build());
+                }
+            }
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new UncheckedIOException(corrupt);
+        } finally {
+            walk.pause();
+        }
+    }
+
+    @Override
+    public void close() {
+        walk.close();
+        snapshot.close();
+    }
+}

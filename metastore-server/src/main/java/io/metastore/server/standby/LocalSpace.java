@@ -1,0 +1,82 @@
+package io.metastore.server.standby;
+
+import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.api.rpc.StatusRequest;
+import io.metastore.server.files.FileTrees;
+import io.metastore.server.memory.HeapSpaceGuard;
+import io.metastore.storage.backup.EtcdSnapshotReader;
+import io.metastore.storage.bolt.BoltFile;
+import io.metastore.storage.cluster.AlarmStore;
+import io.metastore.storage.internal.OwnerOnly;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Keeps the source's data from filling this member's disk or heap, and holds downloaded snapshots. Thread-safe. */
+final class LocalSpace {
+    /** A record is stored in history, as its key's newest version, and in the Raft log. */
+    private static final int COPIES = 3;
+
+    private final AlarmStore alarms;
+    private final Path dataDir;
+    private final Path downloads;
+    private final HeapSpaceGuard heap;
+
+    interface SnapshotTask {
+        void run(EtcdSnapshotReader snapshot) throws IOException;
+    }
+
+    LocalSpace(AlarmStore alarms, Path dataDir, HeapSpaceGuard heap) {
+        this.alarms = alarms;
+        this.dataDir = dataDir;
+        this.downloads = dataDir.resolve("member").resolve("standby");
+        this.heap = heap;
+    }
+
+    void deleteLeftovers() throws IOException {
+        FileTrees.delete(downloads);
+    }
+
+    /** Returns why records of this size do not fit, if so. The quota does not apply, because the source has accepted them. */
+    Optional<String> shortage(long bytes) {
+        if (alarms.anyActive() && !alarms.active(AlarmType.NOSPACE).isEmpty()) {
+            return Optional.of("the standby has a NOSPACE alarm: free space, then run etcdctl alarm disarm");
+        }
+        if (heap.level(COPIES * bytes) >= 1) {
+            return Optional.of("the source's data does not fit the in-memory engine: raise --memory-budget");
+        }
+        return bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty();
+    }
+
+    /** Downloads a snapshot, and deletes it after the task. */
+    void withSnapshot(Source source, SnapshotTask task) {
+        long bytes = source.call(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+                .getDbSize();
+        diskShortage(2 * bytes).ifPresent(reason -> {
+            throw new StandbyException(reason);
+        });
+        Path file = downloads.resolve(UUID.randomUUID() + ".db");
+        try {
+            Files.createDirectories(downloads, OwnerOnly.directory(downloads));
+            try {
+                source.saveSnapshot(file);
+                try (BoltFile database = BoltFile.open(file)) {
+                    task.run(new EtcdSnapshotReader(database));
+                }
+            } finally {
+                Files.deleteIfExists(file);
+            }
+        } catch (IOException failure) {
+            throw StandbyException.of(failure);
+        }
+    }
+
+    private Optional<String> diskShortage(long bytes) {
+        return dataDir.toFile().getUsableSpace() < bytes
+                ? Optional.of("copying the source needs " + bytes + " free bytes in " + dataDir)
+                : Optional.empty();
+    }
+}

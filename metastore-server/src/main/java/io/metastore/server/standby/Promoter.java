@@ -1,0 +1,134 @@
+package io.metastore.server.standby;
+
+import io.metastore.api.log.StandbyState;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.api.standby.PromoteRequest;
+import io.metastore.api.standby.PromoteResponse;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs promotions on the leader and reports their results. Use it from one thread. */
+final class Promoter {
+    private static final Logger LOG = LoggerFactory.getLogger(Promoter.class);
+
+    private final Replica replica;
+    private final StateMachine state;
+    private final long clusterId;
+    private final Lag lag;
+    private final String undo;
+
+    /** @param source the source's endpoints; empty if this member does not know them */
+    Promoter(Replica replica, long clusterId, Lag lag, String source) {
+        this.replica = replica;
+        this.state = replica.state();
+        this.clusterId = clusterId;
+        this.lag = lag;
+        this.undo = "etcdctl --endpoints=" + (source.isEmpty() ? "<source>" : source) + " alarm disarm";
+    }
+
+    /** Reports a failure in the response. The loop is null without {@code --standby-of}. */
+    PromoteResponse promote(PromoteRequest request, Duration timeout, @Nullable SessionLoop loop) {
+        Scope scope = new Scope(() -> {}).within(timeout, "promoting");
+        try {
+            scope.await(replica.raft().reads().catchUp());
+            StandbyState before = state.standby();
+            if (before.getPromotedRevision() > 0) {
+                return report().setAlreadyPromoted(true).build();
+            }
+            scope.check();
+            if (!before.getActive()) {
+                throw new StandbyException("this cluster is not a standby");
+            }
+            if (before.getSeeds() == 0) {
+                throw new StandbyException("the standby has no complete copy of its source yet");
+            }
+            PromoteResponse details =
+                    request.getForceBump() == 0 ? switchOver(request, timeout, loop) : force(request, scope, loop);
+            PromoteResponse response = report().mergeFrom(details).build();
+            LOG.info(
+                    "promoted standby revision={} fenced={} forced={}",
+                    response.getRevision(),
+                    response.getFenced(),
+                    response.getForced());
+            return response;
+        } catch (StandbyException failure) {
+            LOG.warn("promotion failed error={}", failure.reason());
+            return PromoteResponse.newBuilder().setError(failure.reason()).build();
+        }
+    }
+
+    private PromoteResponse switchOver(PromoteRequest request, Duration timeout, @Nullable SessionLoop loop) {
+        String stopReason = state.standby().getStopReason();
+        if (!stopReason.isEmpty()) {
+            throw new StandbyException(
+                    "the standby has stopped following (" + stopReason + "); only --force can promote it");
+        }
+        if (loop == null) {
+            throw new StandbyException(
+                    "the leader runs without --standby-of; restart it with that flag, or use --force");
+        }
+        return new Switchover(replica, loop, new Fence(clusterId), request.getFence(), undo).run(timeout);
+    }
+
+    private PromoteResponse force(PromoteRequest request, Scope scope, @Nullable SessionLoop loop) {
+        if (request.getFence()) {
+            throw new StandbyException("a forced promotion cannot fence the source");
+        }
+        PromoteResponse.Builder details = PromoteResponse.newBuilder();
+        if (loop != null && loop.following().isPresent()) {
+            details.addNotes("The source is still running.");
+        }
+        StandbyStep step = StandbyStep.newBuilder()
+                .setForcePromotion(request.getForceBump())
+                .setSyncedMillis(lag.syncedMillis())
+                .build();
+        long behind = lag.sourceRevision() - state.store().currentRevision();
+        if (behind > 0 && request.getForceBump() <= behind) {
+            throw new StandbyException("--bump-revision must exceed the standby's lag of " + behind + " revisions");
+        }
+        scope.await(replica.proposer()
+                .submitAsLeader(
+                        new Command.Standby(step), replica.raft().leadership().term()));
+        if (state.standby().getActive()) {
+            throw new StandbyException("the revision cannot be bumped by " + request.getForceBump());
+        }
+        if (lag.sourceRevision() > state.standby().getPromotedRevision()) {
+            details.addNotes("The source had reached at least revision " + lag.sourceRevision() + ".");
+        }
+        return details.build();
+    }
+
+    private PromoteResponse.Builder report() {
+        StandbyState now = state.standby();
+        PromoteResponse.Builder response = PromoteResponse.newBuilder()
+                .setRevision(now.getPromotedRevision() + now.getPromotionBump())
+                .setSourceRevision(now.getPromotedRevision())
+                .setVerifiedRevision(now.getVerifiedRevision())
+                .setFenced(now.getFenced())
+                .setForced(now.getPromotionBump() > 0);
+        if (response.getForced()) {
+            response.addNotes("Any writes to the source after revision " + now.getPromotedRevision()
+                    + " are missing, and its latest lease, user and role changes may be.");
+            if (now.getSyncedMillis() > 0) {
+                response.addNotes("The standby was last known to be up to date at "
+                        + Instant.ofEpochMilli(now.getSyncedMillis()) + ".");
+            }
+            response.addNotes("The revision was bumped and compacted, so watchers must list again.");
+        }
+        if (now.getMismatchRevision() != 0) {
+            response.addNotes("The data differed from the source's at revision " + now.getMismatchRevision() + ".");
+        }
+        if (now.getFenced()) {
+            return response.addNotes(
+                            "Move all clients now and stop the source: it rejects writes, but still serves stale reads and renews leases.")
+                    .addNotes("To undo the fence, before any client writes to this cluster: " + undo);
+        }
+        return response.addNotes("The source is not fenced. Make sure that no client uses it again.");
+    }
+}

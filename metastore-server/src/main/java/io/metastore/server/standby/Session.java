@@ -1,0 +1,222 @@
+package io.metastore.server.standby;
+
+import com.google.common.collect.Comparators;
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.internal.remote.CallException;
+import io.metastore.storage.state.StateMachine;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the source over one connection, within one term of leadership. The next session resumes from the replicated
+ * state. Thread-safe.
+ */
+final class Session {
+    private static final Logger LOG = LoggerFactory.getLogger(Session.class);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** etcd sends AuthStatus through its Raft log. */
+    private static final Duration AUTH_INTERVAL = Duration.ofSeconds(2);
+
+    /** An unstable connection must not make the source hash continuously. */
+    private static final Duration FIRST_COMPARISON = Duration.ofSeconds(30);
+
+    /** A periodic task pauses for at least this multiple of its duration, which bounds the load on the source. */
+    private static final int IDLE_FACTOR = 3;
+
+    final Source source;
+    final StepLog log;
+    final LeaseSync leases;
+    final AuthSync auth;
+    final Verifier verifier;
+
+    private final StateMachine state;
+    private final Scope scope;
+    private final Lag lag;
+    private final LocalSpace space;
+    private final ThreadFactory threads;
+    private final Duration verifyInterval;
+    private final Queue<Thread> workers = new ConcurrentLinkedQueue<>();
+    private final Map<String, String> problems = new ConcurrentHashMap<>();
+    private final ReentrantLock periodicComparison = new ReentrantLock(true);
+    private volatile boolean seeding;
+    private volatile boolean following;
+
+    Session(
+            StateMachine state,
+            Source source,
+            StepLog log,
+            Lag lag,
+            LocalSpace space,
+            ThreadFactory threads,
+            Duration verifyInterval) {
+        this.state = state;
+        this.source = source;
+        this.scope = source.scope();
+        this.log = log;
+        this.lag = lag;
+        this.space = space;
+        this.threads = threads;
+        this.verifyInterval = verifyInterval;
+        leases = new LeaseSync(state.leases(), log);
+        auth = new AuthSync(state.auth(), log, space);
+        verifier = new Verifier(state.store(), log);
+    }
+
+    boolean isSeeding() {
+        return seeding;
+    }
+
+    /** Whether the session got as far as copying events. */
+    boolean hasFollowed() {
+        return following;
+    }
+
+    /** The current failures of periodic tasks, which do not close the session. */
+    String problems() {
+        return String.join("; ", problems.values());
+    }
+
+    /** Runs work during which the source is not asked for a periodic hash. */
+    void withoutComparisons(Scope waiting, Runnable work) {
+        waiting.locked(periodicComparison, work);
+    }
+
+    /** Blocks until the session fails and its threads have exited, and returns the failure. */
+    StandbyException run(boolean needsSnapshot) {
+        spawn(() -> copy(needsSnapshot || state.standby().getSeeds() == 0));
+        try {
+            while (true) {
+                scope.sleep(POLL_INTERVAL);
+            }
+        } catch (StandbyException failure) {
+            return scope.fail(failure);
+        } finally {
+            source.close();
+            for (Thread worker = workers.poll(); worker != null; worker = workers.poll()) {
+                Uninterruptibles.joinUninterruptibly(worker);
+            }
+        }
+    }
+
+    private void copy(boolean seeds) {
+        log.commit(StandbyStep.newBuilder().setAttach(source.current().getClusterId()));
+        try {
+            long local = state.store().currentRevision();
+            long remote = source.current().getRevision();
+            if (remote < local) {
+                throw StandbyException.diverged("it is at revision " + remote + ", and the standby at " + local);
+            }
+            lag.observe(remote);
+            RecordWriter writer = new RecordWriter(log, this::awaitSpace);
+            if (seeds) {
+                seed(writer);
+            }
+            new EventCopier(state.store(), source, writer, lag, this::startTasks).run(seeds);
+        } catch (StandbyException failure) {
+            if (failure.kind() == StandbyException.Kind.DIVERGED) {
+                log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
+            }
+            throw failure;
+        }
+    }
+
+    private void seed(RecordWriter writer) {
+        seeding = true;
+        LOG.info("seeding standby from a snapshot revision={}", state.store().currentRevision());
+        space.withSnapshot(source, snapshot -> {
+            Seed seed = new Seed(state, snapshot, writer, scope);
+            seed.requireSameHistory();
+            // Permissions must be in place before the keys that they protect.
+            auth.copy(snapshot);
+            leases.copy(snapshot);
+            seed.copyRecords();
+        });
+        log.commit(StandbyStep.newBuilder());
+        LOG.info(
+                "seeded standby revision={} compactRevision={}",
+                state.store().currentRevision(),
+                state.store().compactedRevision());
+    }
+
+    private void awaitSpace(long bytes) {
+        for (Optional<String> shortage = space.shortage(bytes);
+                shortage.isPresent();
+                shortage = space.shortage(bytes)) {
+            report("copy keys", shortage.get());
+            scope.sleep(POLL_INTERVAL);
+        }
+        problems.remove("copy keys");
+    }
+
+    private void startTasks() {
+        boolean unverified = seeding || state.standby().getVerifiedRevision() == 0;
+        lag.open();
+        spawn(() -> lag.probe(() -> source.current().getRevision()));
+        repeat("copy leases", Duration.ZERO, POLL_INTERVAL, () -> leases.poll(source));
+        repeat("follow compactions", Duration.ZERO, POLL_INTERVAL, () -> verifier.followCompaction(source));
+        repeat("copy users and roles", Duration.ZERO, AUTH_INTERVAL, () -> auth.poll(source));
+        repeat(
+                "verify",
+                unverified ? Duration.ZERO : Comparators.min(verifyInterval, FIRST_COMPARISON),
+                verifyInterval,
+                () -> scope.locked(periodicComparison, () -> verifyAll(source)));
+        following = true;
+        seeding = false;
+        LOG.info("standby is following its source revision={}", state.store().currentRevision());
+    }
+
+    /** The checks whose cost grows with the data. */
+    void verifyAll(Source scoped) {
+        leases.refresh(scoped);
+        auth.refresh(scoped);
+        verifier.verify(scoped);
+    }
+
+    private void repeat(String name, Duration delay, Duration interval, Runnable task) {
+        spawn(() -> {
+            scope.sleep(delay);
+            while (true) {
+                long start = System.nanoTime();
+                Duration pause = interval;
+                try {
+                    task.run();
+                    problems.remove(name);
+                } catch (CallException | StandbyException failure) {
+                    // The watch and the lag probe detect a broken connection.
+                    scope.check();
+                    report(name, StandbyException.of(failure).reason());
+                    pause = Comparators.min(interval, FIRST_COMPARISON);
+                }
+                scope.sleep(Comparators.max(pause, Duration.ofNanos(IDLE_FACTOR * (System.nanoTime() - start))));
+            }
+        });
+    }
+
+    private void report(String task, String reason) {
+        if (problems.put(task, "cannot " + task + ": " + reason) == null) {
+            LOG.warn("standby cannot {} error={}", task, reason);
+        }
+    }
+
+    private void spawn(Runnable work) {
+        Thread worker = threads.newThread(() -> {
+            try {
+                work.run();
+            } catch (RuntimeException failure) {
+                var unused = scope.fail(failure);
+            }
+        });
+        workers.add(worker);
+        worker.start();
+    }
+}

@@ -1,0 +1,254 @@
+package io.metastore.server.standby;
+
+import com.google.common.collect.Comparators;
+import io.metastore.api.EtcdError;
+import io.metastore.api.log.StandbyState;
+import io.metastore.api.log.StandbyStep;
+import io.metastore.api.standby.PromoteRequest;
+import io.metastore.api.standby.PromoteResponse;
+import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.api.standby.StandbyStatusResponse.State;
+import io.metastore.server.auth.SecretFiles;
+import io.metastore.server.config.ServerConfig;
+import io.metastore.server.config.StandbyConfig;
+import io.metastore.server.data.StartException;
+import io.metastore.server.memory.HeapSpaceGuard;
+import io.metastore.server.metrics.Metrics;
+import io.metastore.server.replication.ReadGate;
+import io.metastore.server.replication.Replica;
+import io.metastore.storage.auth.AuthState;
+import io.metastore.storage.state.Command;
+import io.metastore.storage.state.StateMachine;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A member's part in a standby cluster. On any other cluster it starts no thread and proposes nothing. Thread-safe. */
+public final class Standby implements ReadGate.Upstream, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Standby.class);
+    private static final Duration DEFAULT_PROMOTION_TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration MAX_PROMOTION_TIMEOUT = Duration.ofDays(1);
+
+    /** The time after a promotion's timeout in which it lifts the fence and responds. */
+    static final Duration PROMOTION_GRACE = Duration.ofSeconds(30);
+
+    private static final int BEGIN_ATTEMPTS = 5;
+
+    private final ServerConfig config;
+    private final Replica replica;
+    private final StateMachine state;
+    private final Threads threads;
+    private final String source;
+    private final Lag lag;
+    private final LocalSpace space;
+    private final Promoter promoter;
+    private final LeaderCall reads;
+    private final LeaderCall statuses;
+    private final LeaderCall promotions;
+    private final long startMillis = System.currentTimeMillis();
+    private volatile @Nullable SessionLoop loop;
+
+    /**
+     * The threads of a standby.
+     *
+     * @param promotions has one thread
+     * @param replies continues linearizable reads
+     */
+    public record Threads(ThreadFactory sessions, Executor promotions, Executor replies) {}
+
+    public Standby(ServerConfig config, Replica replica, long clusterId, HeapSpaceGuard heap, Threads threads) {
+        this.config = config;
+        this.replica = replica;
+        this.state = replica.state();
+        this.threads = threads;
+        source = config.standby()
+                .map(standby -> String.join(",", standby.endpoints()))
+                .orElse("");
+        lag = new Lag(state.store()::currentRevision);
+        space = new LocalSpace(state.alarms(), config.dataDir(), heap);
+        promoter = new Promoter(replica, clusterId, lag, source);
+        reads = LeaderCall.register(replica, "StandbyRead", request -> catchUpAsLeader());
+        statuses = LeaderCall.register(
+                replica,
+                "StandbyStatus",
+                request -> CompletableFuture.completedFuture(localStatus().toByteArray()));
+        promotions = LeaderCall.register(
+                replica,
+                "StandbyPromote",
+                request -> promoteAsLeader(LeaderCall.parse(PromoteRequest.parser(), request)));
+    }
+
+    /** Whether the state is a standby's before the end of its first seed. */
+    public static boolean isIncomplete(StateMachine state) {
+        StandbyState now = state.standby();
+        return now.getActive() && now.getSeeds() == 0;
+    }
+
+    /** Acts on {@code --standby-of}. Call it after the member has caught up, and before it serves clients. */
+    public void start(Metrics metrics) throws StartException, IOException, InterruptedException {
+        StandbyConfig flags = config.standby().orElse(null);
+        space.deleteLeftovers();
+        if (flags == null && !isActive()) {
+            return;
+        }
+        StandbyMetrics.bind(
+                metrics, this::localStatus, () -> replica.raft().leadership().self());
+        if (flags == null) {
+            LOG.warn(
+                    "this cluster is a read-only standby, and cannot follow its source while this member leads: set --standby-of, or run metastore standby promote");
+        } else if (state.standby().getPromotedRevision() > 0) {
+            LOG.warn(
+                    "ignoring --standby-of, because this cluster was promoted revision={}",
+                    state.standby().getPromotedRevision());
+        } else {
+            try {
+                Source.checkCredentials(flags);
+            } catch (IllegalArgumentException unusable) {
+                throw new StartException(
+                        "the credentials for --standby-of are unusable: " + unusable.getMessage(), unusable);
+            }
+            flags.key().ifPresent(SecretFiles::warnIfShared);
+            begin();
+            SessionLoop started = new SessionLoop(flags, replica, lag, space, threads.sessions());
+            loop = started;
+            started.start();
+        }
+    }
+
+    private void begin() throws StartException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            // Read before the role, because another member may begin and seed meanwhile.
+            AuthState auth = state.auth().state();
+            boolean empty = state.store().currentRevision() == 1
+                    && state.leases().size() == 0
+                    && auth.users().isEmpty()
+                    && auth.roles().isEmpty();
+            if (hasRole()) {
+                return;
+            }
+            if (!empty) {
+                throw new StartException(
+                        "--standby-of needs a new cluster, but this one has data of its own: remove the flag, or use an empty --data-dir");
+            }
+            try {
+                replica.proposer()
+                        .submit(new Command.Standby(
+                                StandbyStep.newBuilder().setBegin(true).build()))
+                        .get();
+            } catch (ExecutionException failure) {
+                if (attempt >= BEGIN_ATTEMPTS) {
+                    throw new StartException("cannot become a standby: " + failure.getMessage(), failure);
+                }
+            }
+        }
+    }
+
+    /** Whether the cluster is or was a standby. */
+    private boolean hasRole() {
+        StandbyState now = state.standby();
+        return now.getActive() || now.getPromotedRevision() > 0;
+    }
+
+    @Override
+    public boolean isActive() {
+        return state.standby().getActive();
+    }
+
+    @Override
+    public CompletableFuture<Void> catchUp() {
+        return reads.call(new byte[0], config.requestTimeout())
+                .handleAsync(
+                        (reached, failure) -> {
+                            if (failure != null && isActive()) {
+                                throw EtcdError.STANDBY_BEHIND.exception();
+                            }
+                            return null;
+                        },
+                        threads.replies());
+    }
+
+    private CompletableFuture<byte[]> catchUpAsLeader() {
+        return lag.catchUp().handle((reached, failure) -> {
+            if (failure != null && state.standby().getPromotedRevision() == 0) {
+                throw EtcdError.STANDBY_BEHIND.exception();
+            }
+            return new byte[0];
+        });
+    }
+
+    CompletableFuture<StandbyStatusResponse> status() {
+        if (!isActive()) {
+            return CompletableFuture.completedFuture(localStatus());
+        }
+        return statuses.call(new byte[0], config.requestTimeout())
+                .thenApply(body -> LeaderCall.parse(StandbyStatusResponse.parser(), body))
+                .exceptionally(failure -> localStatus().toBuilder()
+                        .setError("this member cannot reach a leader of the standby")
+                        .build());
+    }
+
+    CompletableFuture<PromoteResponse> promote(PromoteRequest request) {
+        return promotions
+                .call(request.toByteArray(), timeoutOf(request).plus(PROMOTION_GRACE))
+                .thenApply(body -> LeaderCall.parse(PromoteResponse.parser(), body));
+    }
+
+    private CompletableFuture<byte[]> promoteAsLeader(PromoteRequest request) {
+        long start = System.nanoTime();
+        return CompletableFuture.supplyAsync(
+                () -> promoter.promote(request, timeoutOf(request).minusNanos(System.nanoTime() - start), loop)
+                        .toByteArray(),
+                threads.promotions());
+    }
+
+    private static Duration timeoutOf(PromoteRequest request) {
+        return request.getTimeoutMillis() <= 0
+                ? DEFAULT_PROMOTION_TIMEOUT
+                : Comparators.min(Duration.ofMillis(request.getTimeoutMillis()), MAX_PROMOTION_TIMEOUT);
+    }
+
+    private StandbyStatusResponse localStatus() {
+        StandbyState now = state.standby();
+        long revision = state.store().currentRevision();
+        StandbyStatusResponse.Builder status = StandbyStatusResponse.newBuilder()
+                .setSource(source)
+                .setSourceClusterId(now.getSourceClusterId())
+                .setRevision(revision)
+                .setVerifiedRevision(now.getVerifiedRevision())
+                .setVerifiedMillis(now.getVerifiedMillis())
+                .setSeeds(now.getSeeds());
+        if (!now.getActive()) {
+            return status.setState(now.getPromotedRevision() > 0 ? State.PROMOTED : State.NONE)
+                    .setSourceRevision(now.getPromotedRevision())
+                    .build();
+        }
+        long synced = Math.max(now.getSyncedMillis(), lag.syncedMillis());
+        status.setSourceRevision(Math.max(revision, lag.sourceRevision()))
+                .setMismatchRevision(now.getMismatchRevision())
+                .setLagMillis(Math.max(0, System.currentTimeMillis() - (synced > 0 ? synced : startMillis)));
+        SessionLoop running = loop;
+        if (!now.getStopReason().isEmpty()) {
+            status.setState(State.STOPPED).setError(now.getStopReason());
+        } else if (running == null) {
+            status.setState(State.DISCONNECTED)
+                    .setError(source.isEmpty() ? "the leader runs without --standby-of" : "the leader is starting");
+        } else {
+            status.setState(running.state()).setError(running.error());
+        }
+        return status.build();
+    }
+
+    @Override
+    public void close() {
+        SessionLoop running = loop;
+        if (running != null) {
+            running.close();
+        }
+    }
+}

@@ -1,0 +1,164 @@
+package io.metastore.server.standby;
+
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.metastore.api.EtcdError;
+import io.metastore.api.standby.PromoteRequest;
+import io.metastore.api.standby.PromoteResponse;
+import io.metastore.api.standby.StandbyGrpc;
+import io.metastore.api.standby.StandbyStatusRequest;
+import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.internal.remote.CallException;
+import io.metastore.server.backup.ClusterClient;
+import io.metastore.server.config.Subcommands;
+import io.metastore.server.config.value.GoDuration;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code metastore standby}: shows the status of a standby, or promotes it. */
+public final class StandbyCommand {
+    public static final String NAME = "standby";
+
+    private static final int EXIT_ERROR = 1;
+    private static final int EXIT_BAD_ARGUMENTS = 128;
+    private static final long DEFAULT_BUMP = 1_000_000_000;
+    private static final long STATUS_SECONDS = 20;
+
+    private StandbyCommand() {}
+
+    /** Runs the command and returns its exit code. */
+    public static int run(List<String> arguments, PrintStream out, PrintStream err) {
+        try {
+            ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
+            if (command != null) {
+                out.println(execute(command));
+            }
+            return 0;
+        } catch (CommandLine.ParameterException invalid) {
+            err.println("Error: " + invalid.getMessage());
+            return EXIT_BAD_ARGUMENTS;
+        } catch (IOException failure) {
+            err.println("Error: " + failure.getMessage());
+            return EXIT_ERROR;
+        }
+    }
+
+    private static String execute(ParseResult command) throws IOException {
+        String format = command.matchedOptionValue("--write-out", "text");
+        require(
+                command,
+                Set.of("text", "json").contains(format),
+                "--write-out: expected text or json, found " + format);
+        boolean json = format.equals("json");
+        PromoteRequest promotion = command.commandSpec().name().equals("promote") ? promotionOf(command) : null;
+        try (ClusterClient client = new ClusterClient(command, System.getenv())) {
+            try {
+                return promotion == null
+                        ? StandbyReport.of(status(client), json)
+                        : StandbyReport.of(promote(client, promotion), json);
+            } catch (StatusRuntimeException failure) {
+                if (failure.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+                    throw new IOException(
+                            "this server has no standby service: --endpoints must name the standby, not its source",
+                            failure);
+                }
+                boolean unknown = promotion != null
+                        && CallException.from(failure).isTransient()
+                        && !ClusterClient.is(failure, EtcdError.STANDBY_NOT_SEEDED);
+                String advice = unknown
+                        ? ". The outcome is unknown, and --fence may have fenced the source. Repeat the command"
+                        : "";
+                throw new IOException(client.explain(failure).getMessage() + advice, failure);
+            }
+        }
+    }
+
+    private static StandbyStatusResponse status(ClusterClient client) throws IOException {
+        return client.call(channel -> StandbyGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
+                .status(StandbyStatusRequest.getDefaultInstance()));
+    }
+
+    private static PromoteResponse promote(ClusterClient client, PromoteRequest request) throws IOException {
+        Deadline deadline = Deadline.after(request.getTimeoutMillis(), TimeUnit.MILLISECONDS);
+        PromoteResponse response = client.call(channel -> StandbyGrpc.newBlockingStub(channel)
+                .withDeadline(deadline.offset(Standby.PROMOTION_GRACE.toSeconds(), TimeUnit.SECONDS))
+                .promote(request.toBuilder()
+                        .setTimeoutMillis(Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS)))
+                        .build()));
+        if (!response.getError().isEmpty()) {
+            throw new IOException(response.getError());
+        }
+        return response;
+    }
+
+    private static PromoteRequest promotionOf(ParseResult command) {
+        boolean fence = command.matchedOptionValue("--fence", false);
+        boolean force = command.matchedOptionValue("--force", false);
+        long bump = command.matchedOptionValue("--bump-revision", DEFAULT_BUMP);
+        long timeout = GoDuration.parse(command.matchedOptionValue("--timeout", "10m"))
+                .orElse(Duration.ZERO)
+                .toMillis();
+        require(command, !(fence && force), "--fence and --force exclude each other");
+        require(command, force || !command.hasMatchedOption("--bump-revision"), "--bump-revision needs --force");
+        require(command, bump > 0, "--bump-revision must be positive");
+        require(command, timeout > 0, "--timeout: expected a positive duration, such as 10m");
+        return PromoteRequest.newBuilder()
+                .setFence(fence)
+                .setForceBump(force ? bump : 0)
+                .setTimeoutMillis(timeout)
+                .build();
+    }
+
+    private static void require(ParseResult command, boolean condition, String message) {
+        if (!condition) {
+            throw new CommandLine.ParameterException(command.commandSpec().commandLine(), message);
+        }
+    }
+
+    private static CommandSpec spec() {
+        CommandSpec promote = subcommand(
+                        "Makes the standby writable. Without --fence or --force, stop the source's writers first.")
+                .addOption(option(
+                        boolean.class,
+                        "Stop the source's writes with a CORRUPT alarm; etcdctl alarm disarm undoes it.",
+                        "--fence"))
+                .addOption(
+                        option(boolean.class, "Promote without the source. Its latest writes may be lost.", "--force"))
+                .addOption(option(
+                        long.class,
+                        "Added to the revision with --force (default " + DEFAULT_BUMP + ").",
+                        "--bump-revision"))
+                .addOption(option(String.class, "Time limit, including the verification (default 10m).", "--timeout"));
+        return CommandSpec.create()
+                .name("metastore " + NAME)
+                .addOption(Subcommands.helpOption())
+                .addSubcommand("status", subcommand("Shows the state, the lag and the last verified revision."))
+                .addSubcommand("promote", promote);
+    }
+
+    private static CommandSpec subcommand(String description) {
+        CommandSpec spec = CommandSpec.create();
+        spec.usageMessage().description(description);
+        return ClusterClient.addOptions(spec, "Client URLs of the standby.")
+                .addOption(option(String.class, "Output format: 'text' or 'json'.", "--write-out", "-w"))
+                .addOption(Subcommands.helpOption());
+    }
+
+    private static OptionSpec option(Class<?> type, String description, String... names) {
+        return OptionSpec.builder(names)
+                .type(type)
+                .paramLabel("''")
+                .description(description)
+                .build();
+    }
+}

@@ -1,0 +1,54 @@
+package io.metastore.server.standby;
+
+import io.metastore.internal.remote.CallException;
+
+/** A failure to follow or promote. The message is for the operator. */
+final class StandbyException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    enum Kind {
+        /** Another attempt may succeed. */
+        TRANSIENT,
+        /** A watch cannot deliver the next revision. */
+        NEEDS_SNAPSHOT,
+        /** The endpoints belong to another cluster. */
+        OTHER_CLUSTER,
+        /** The source no longer has the history that the standby copied. */
+        DIVERGED
+    }
+
+    private final Kind kind;
+
+    StandbyException(String message) {
+        this(Kind.TRANSIENT, message);
+    }
+
+    StandbyException(Kind kind, String message) {
+        super(message);
+        this.kind = kind;
+    }
+
+    static StandbyException diverged(String evidence) {
+        return new StandbyException(Kind.DIVERGED, "the source has gone back in time: " + evidence);
+    }
+
+    static StandbyException of(Throwable failure) {
+        if (failure instanceof StandbyException known) {
+            return known;
+        }
+        StandbyException wrapped = new StandbyException(
+                failure instanceof CallException
+                        ? "request to the source failed: " + failure.getMessage()
+                        : failure.toString());
+        wrapped.initCause(failure);
+        return wrapped;
+    }
+
+    Kind kind() {
+        return kind;
+    }
+
+    String reason() {
+        return String.valueOf(getMessage());
+    }
+}

@@ -1,0 +1,31 @@
+package io.metastore.server.standby;
+
+import io.grpc.stub.StreamObserver;
+import io.metastore.api.standby.PromoteRequest;
+import io.metastore.api.standby.PromoteResponse;
+import io.metastore.api.standby.StandbyGrpc;
+import io.metastore.api.standby.StandbyStatusRequest;
+import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.server.grpc.wire.UnaryResponse;
+
+/** metastore.standby.Standby. */
+public final class StandbyService extends StandbyGrpc.StandbyImplBase {
+    private final Standby standby;
+
+    public StandbyService(Standby standby) {
+        this.standby = standby;
+    }
+
+    @Override
+    public void status(StandbyStatusRequest request, StreamObserver<StandbyStatusResponse> client) {
+        var unused =
+                standby.status().whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+
+    /** The promotion continues if the client disconnects, so that it never abandons a fence. */
+    @Override
+    public void promote(PromoteRequest request, StreamObserver<PromoteResponse> client) {
+        var unused = standby.promote(request)
+                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    }
+}

@@ -1,0 +1,323 @@
+package io.metastore.server.standby;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.metastore.api.EtcdError;
+import io.metastore.api.rpc.AlarmMember;
+import io.metastore.api.rpc.AlarmRequest.AlarmAction;
+import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.ClusterGrpc;
+import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseKeepAliveRequest;
+import io.metastore.api.rpc.MemberAddRequest;
+import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.TxnRequest;
+import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.api.rpc.WatchRequest;
+import io.metastore.api.rpc.WatchResponse;
+import io.metastore.api.standby.StandbyStatusResponse.State;
+import io.metastore.server.MemberControl;
+import io.metastore.server.backup.continuous.BackupCommand;
+import io.metastore.server.config.Flag;
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.FileTrees;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(180)
+@Tag("member")
+class StandbyTest {
+    @TempDir
+    Path directory;
+
+    private EmbeddedMembers source;
+    private EmbeddedMembers standby;
+    private Client theirs;
+    private Client ours;
+
+    @BeforeEach
+    void startSource() throws Exception {
+        source = new EmbeddedMembers(directory.resolve("source"), 1);
+        standby = new EmbeddedMembers(directory.resolve("standby"), 1).following(source);
+        source.start();
+        theirs = new Client(source.urls());
+        ours = new Client(standby.urls());
+        theirs.put("a", "1");
+    }
+
+    @AfterEach
+    void stop() {
+        ours.close();
+        theirs.close();
+        try {
+            standby.close();
+        } finally {
+            source.close();
+        }
+    }
+
+    @Test
+    void servesLinearizableReadsAndOnlyRootPromotesIt() throws Exception {
+        theirs.addUser("reader", "secret", "readers");
+        theirs.enableAuth();
+        follow();
+        long lease = theirs.grant(500);
+        for (int i = 0; i < 20; i++) {
+            long written = theirs.put(Client.putOf("b", "v" + i).setLease(lease));
+            assertThat(ours.revision()).isEqualTo(written);
+        }
+        assertThatThrownBy(() -> ours.put("c", "1")).hasMessage(EtcdError.STANDBY.text());
+        assertThatThrownBy(() -> renew(lease)).hasMessage(EtcdError.STANDBY.text());
+        assertThat(ours.commandAs("reader:secret", "promote", "--force").text()).contains("permission denied");
+
+        assertThat(ours.command("promote", "--fence", "-w", "json").text())
+                .contains("\"revision\":22,", "\"fenced\":true");
+
+        assertThat(ours.digest(directory)).isEqualTo(theirs.digest(directory));
+        assertThat(renew(lease)).isEqualTo(500);
+        assertThat(ours.command("promote", "--force").text()).startsWith("Already promoted at revision 22");
+        standby.kill(0);
+        standby.start();
+        assertThat(ours.revision()).isEqualTo(22);
+        assertThat(ours.put("c", "1")).isEqualTo(23);
+    }
+
+    @Test
+    void withoutAFenceItRefusesWhileTheSourceTakesWrites() {
+        follow();
+        CompletableFuture<Client.Output> refused =
+                CompletableFuture.supplyAsync(() -> ours.command("promote"), task -> new Thread(task).start());
+        Eventually.await(Client.BOUND, () -> "a result", () -> theirs.put("a", "2") > 0 && refused.isDone());
+        assertThat(refused.join().text()).contains("still takes writes");
+
+        assertThat(ours.command("promote").text()).contains("Promoted at revision " + theirs.revision(), "not fenced");
+        assertThat(theirs.alarms()).isEmpty();
+    }
+
+    @Test
+    void aFailedPromotionLiftsOnlyItsOwnFenceAndAnInterruptedOneResumes() {
+        follow();
+        long earlierFence = ours.all(true).getHeader().getClusterId();
+        theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 5);
+        theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
+
+        assertThat(ours.command("promote", "--fence").text()).contains("CORRUPT alarm for member 5", "was lifted");
+        assertThat(theirs.alarms()).extracting(AlarmMember::getMemberID).containsExactly(5L);
+
+        theirs.disarm();
+        theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
+        assertThat(ours.command("promote", "--fence").text()).startsWith("Promoted at revision 2");
+    }
+
+    @Test
+    void servesNothingBeforeTheSeedAndKeepsItsDataWhenTheSourceIsLost() throws Exception {
+        source.close();
+        standby.start();
+        assertThatThrownBy(() -> direct().range(RangeRequest.newBuilder()
+                        .setKey(Client.bytes("a"))
+                        .setSerializable(true)
+                        .build()))
+                .hasMessageContaining(EtcdError.STANDBY_NOT_SEEDED.text());
+        assertThat(httpStatus("/readyz")).isEqualTo(503);
+        assertThat(httpStatus("/livez")).isEqualTo(200);
+        source.start();
+        ours.awaitVerified(2);
+        source.kill(0);
+        assertThatThrownBy(() -> direct().range(RangeRequest.newBuilder()
+                        .setKey(Client.bytes("a"))
+                        .build()))
+                .hasMessageContaining(EtcdError.STANDBY_BEHIND.text());
+        assertThat(httpStatus("/readyz")).isEqualTo(200);
+
+        standby.close();
+        standby.flags.remove(Flag.STANDBY_OF);
+        standby.start();
+        assertThat(ours.keys(true)).containsExactly("a");
+        assertThatThrownBy(() -> ours.put("b", "1")).hasMessage(EtcdError.STANDBY.text());
+        BlockingQueue<WatchResponse> watch = watch();
+
+        assertThat(ours.command("promote", "--force", "--bump-revision=1000").text())
+                .contains("after revision 2 are missing");
+        assertThat(watch.take().getCompactRevision()).isEqualTo(1002);
+        assertThat(ours.put("b", "1")).isEqualTo(1003);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void stopsWhenTheSourceGoesBackInTime(int laterWrites) throws Exception {
+        source.close();
+        FileTrees.copy(source.dataDir(0), directory.resolve("copy"));
+        source.start();
+        theirs.revision();
+        theirs.put("b", "1");
+        follow();
+        standby.close();
+        source.close();
+        source.flags.put(Flag.DATA_DIR, directory.resolve("copy").toString());
+        source.start();
+        theirs.revision();
+        for (int i = 0; i < laterWrites; i++) {
+            theirs.put("other" + i, "1");
+        }
+        standby.start();
+
+        ours.await(status ->
+                status.getState() == State.STOPPED && status.getError().contains("gone back in time"));
+        assertThat(ours.keys(true)).containsExactly("a", "b");
+    }
+
+    @Test
+    void refusesAnotherSourceAndAClusterWithData() throws Exception {
+        follow();
+        standby.close();
+        try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
+            other.start();
+            standby.following(other).start();
+            ours.await(status ->
+                    status.getState() == State.STOPPED && status.getError().contains("follows cluster"));
+            standby.close();
+            standby.following(source).start();
+            ours.awaitVerified(theirs.put("b", "1"));
+
+            source.close();
+            assertThatThrownBy(source.following(other)::start).hasMessageContaining("has data of its own");
+        }
+    }
+
+    @Test
+    void pausesWhileOutOfSpaceAndSeedsAJoiningMember() throws Exception {
+        standby.flags.put(Flag.SNAPSHOT_COUNT, "5");
+        follow();
+        BlockingQueue<WatchResponse> watch = watch();
+        ours.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 1);
+        TxnRequest.Builder large = TxnRequest.newBuilder();
+        for (int i = 0; i < 10; i++) {
+            large.addSuccessBuilder().setRequestPut(Client.putOf("large" + i, "v".repeat(100_000)));
+        }
+        theirs.call(KVGrpc.getTxnMethod(), large.build());
+        ours.await(status ->
+                status.getError().contains("NOSPACE") && status.getSourceRevision() == 3 && status.getRevision() == 2);
+        ours.disarm();
+        assertThat(watch.take().getEventsCount()).isEqualTo(10);
+
+        ours.call(
+                ClusterGrpc.getMemberAddMethod(),
+                MemberAddRequest.newBuilder().addPeerURLs(standby.addMember()).build());
+        standby.flags.put(Flag.INITIAL_CLUSTER_STATE, "existing");
+        standby.start();
+        try (Client joined = new Client(standby.urls().subList(1, 2))) {
+            theirs.put("b", "1");
+            assertThat(joined.digest(directory)).isEqualTo(theirs.digest(directory));
+            assertThat(joined.command("promote", "--fence").text()).startsWith("Promoted at revision 4");
+        }
+    }
+
+    @Test
+    void continuousBackupRestoresSourceRevisionsAroundASecondSeed() throws Exception {
+        Path backup = Files.createDirectories(directory.resolve("backup"));
+        standby.flags.putAll(Map.of(Flag.BACKUP_DIR, backup.toString(), Flag.BACKUP_INTERVAL, "100ms"));
+        follow();
+        Eventually.await(Client.BOUND, () -> "a first snapshot", () -> restore(backup, 2) == 0);
+        assertThatThrownBy(() -> ours.put("rejected", "1")).hasMessage(EtcdError.STANDBY.text());
+        standby.close();
+        List.of("b", "c", "d").forEach(key -> theirs.put(key, "1")); // these arrive in one log entry
+        follow();
+        standby.close();
+        List.of("e", "f", "g").forEach(key -> theirs.put(key, "1"));
+        theirs.compact(8);
+        follow();
+        Eventually.await(Client.BOUND, () -> "a second chain", () -> restore(backup, 8) == 0);
+
+        assertThat(restore(backup, 6)).isNotZero();
+        assertThat(restore(backup, 4)).isZero();
+        try (EmbeddedMembers restored = new EmbeddedMembers(directory, 1);
+                Client client = new Client(restored.urls())) {
+            restored.flags.put(Flag.DATA_DIR, directory.resolve("restored4").toString());
+            restored.start();
+            client.put("new", "1");
+            assertThat(client.keys(false)).containsExactly("a", "b", "c", "new");
+        }
+    }
+
+    private int restore(Path backup, long revision) {
+        return BackupCommand.run(
+                List.of(
+                        "restore",
+                        backup.toString(),
+                        "--to-revision=" + revision,
+                        "--data-dir=" + directory.resolve("restored" + revision)),
+                System.out,
+                System.out);
+    }
+
+    private void follow() {
+        standby.start();
+        ours.awaitVerified(theirs.revision());
+    }
+
+    private long renew(long lease) {
+        return ours.call(
+                        LeaseGrpc.getLeaseKeepAliveMethod(),
+                        LeaseKeepAliveRequest.newBuilder().setID(lease).build())
+                .getTTL();
+    }
+
+    /** A stub that does not retry. */
+    private KVGrpc.KVBlockingStub direct() {
+        return KVGrpc.newBlockingStub(new MemberControl(standby.server(0)).directChannel());
+    }
+
+    private int httpStatus(String path) throws Exception {
+        return HttpClient.newHttpClient()
+                .send(
+                        HttpRequest.newBuilder(URI.create(standby.urls().get(0) + path))
+                                .build(),
+                        HttpResponse.BodyHandlers.discarding())
+                .statusCode();
+    }
+
+    private BlockingQueue<WatchResponse> watch() throws InterruptedException {
+        BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
+        ClientCall<WatchRequest, WatchResponse> call =
+                direct().getChannel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(WatchResponse response) {
+                        responses.add(response);
+                    }
+                },
+                new Metadata());
+        call.request(10);
+        call.sendMessage(WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder()
+                        .setKey(Source.LOWEST_KEY)
+                        .setRangeEnd(Source.LOWEST_KEY))
+                .build());
+        assertThat(responses.take().getCreated()).isTrue();
+        return responses;
+    }
+}

@@ -44,19 +44,7 @@ class RaftResourceLeakTest {
                 .toList();
     }
 
-    private List<Path> openFiles() throws IOException {
-        try (Stream<Path> handles = Files.list(Path.of("/proc/self/fd"))) {
-            return handles.map(handle -> {
-                        try {
-                            return Files.readSymbolicLink(handle);
-                        } catch (IOException e) {
-                            return handle; // the file descriptor of this directory listing
-                        }
-                    })
-                    .filter(target -> target.startsWith(dir))
-                    .toList();
-        }
-    }
+    
 
     /** Flight Recorder suspends threads with SIGUSR2, whose handler jraft would replace. */
     @Test
@@ -88,7 +76,7 @@ class RaftResourceLeakTest {
         group.close();
         eventually("no thread: " + threadsBesides(before), () -> threadsBesides(before)
                 .isEmpty());
-        assertThat(openFiles()).isEmpty();
+        OpenFiles.assertNoneUnder(dir);
     }
 
     @Test
@@ -120,7 +108,7 @@ class RaftResourceLeakTest {
         assertThatThrownBy(() -> group.start(1)).isInstanceOf(RaftStartException.class);
         eventually("no thread: " + threadsBesides(before), () -> threadsBesides(before)
                 .isEmpty());
-        assertThat(openFiles()).isEmpty();
+        OpenFiles.assertNoneUnder(dir);
     }
 
     @Test

@@ -196,6 +196,7 @@ class LauncherTest {
     /** Otherwise RocksDB spawns three processes at each start to detect musl. */
     @Test
     void passesTheAbsenceOfMuslToRocksDb() throws Exception {
+        ProcFs.assumeMounted();
         String text = Files.readString(Path.of("src/main/dist/bin/metastore"));
         Path launcher = write("bin/metastore", text.replace("/lib/ld-musl-", directory + "/lib/ld-musl-"));
         Path java = java(directory.resolve("java"));

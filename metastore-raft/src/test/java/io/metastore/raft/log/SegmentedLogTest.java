@@ -11,6 +11,7 @@ import static io.metastore.raft.log.LogFixture.segmentFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.raft.OpenFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -325,7 +326,7 @@ class SegmentedLogTest {
             Thread.onSpinWait();
         }
         assertThat(hasMoreThreadsThan(before)).isFalse();
-        assertThat(openFiles()).isEmpty();
+        OpenFiles.assertNoneUnder(dir);
         assertThatThrownBy(() -> log.read(60)).hasMessageContaining("closed");
         assertThatThrownBy(() -> append(log, 101, 1, 1)).hasMessageContaining("closed");
     }
@@ -446,17 +447,5 @@ class SegmentedLogTest {
                 .anyMatch(thread -> thread.getName().startsWith("raft-log-files") && !before.contains(thread));
     }
 
-    private List<Path> openFiles() throws IOException {
-        try (var handles = Files.list(Path.of("/proc/self/fd"))) {
-            return handles.map(handle -> {
-                        try {
-                            return Files.readSymbolicLink(handle);
-                        } catch (IOException e) {
-                            return handle; // the file descriptor of this directory listing
-                        }
-                    })
-                    .filter(target -> target.startsWith(dir))
-                    .toList();
-        }
-    }
+    
 }

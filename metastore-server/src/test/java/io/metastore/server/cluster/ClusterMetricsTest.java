@@ -10,6 +10,7 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.ProcFs;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.metrics.EtcdMetrics;
@@ -152,7 +153,7 @@ class ClusterMetricsTest {
         for (LocalMember member : cluster.members()) {
             soon(() -> {
                 Scrape scrape = scrape(member);
-                assertThat(MixinSeries.ALL).allMatch(series -> scrape.has(series.name(), series.labels()));
+                assertThat(MixinSeries.ALL).filteredOn(series -> !ProcFs.mayLackMetric(series.name())).allMatch(series -> scrape.has(series.name(), series.labels()));
             });
         }
     }

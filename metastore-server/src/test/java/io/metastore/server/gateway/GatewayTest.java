@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.ProcFs;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.http.RawHttp;
@@ -124,8 +125,8 @@ class GatewayTest {
 
     /** Nothing else detects that the client of an idle watch is gone. */
     @Test
-    @EnabledOnOs(OS.LINUX)
     void httpPortsEnableTcpKeepalive() throws Exception {
+        ProcFs.assumeMounted();
         server.close();
         int port = FreePorts.next();
         start(Map.of(Flag.LISTEN_CLIENT_HTTP_URLS, "http://127.0.0.1:" + port));

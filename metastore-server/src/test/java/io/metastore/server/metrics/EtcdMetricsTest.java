@@ -13,6 +13,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.MetaStoreServer;
+import io.metastore.server.ProcFs;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.metrics.Scrape.Family;
@@ -80,6 +81,8 @@ class EtcdMetricsTest {
 
         Map<String, Family> same = new TreeMap<>(here);
         same.keySet().removeIf(name -> name.startsWith("metastore_"));
+same.keySet().removeIf(ProcFs::mayLackMetric);
+expected.keySet().removeIf(ProcFs::mayLackMetric);
         assertThat(same).containsExactlyInAnyOrderEntriesOf(expected);
     }
 
@@ -184,7 +187,9 @@ class EtcdMetricsTest {
         assertThat(after.grown("etcd_disk_wal_write_bytes_total", before)).isPositive();
         assertThat(after.grown("etcd_server_proposals_committed_total", before)).isPositive();
         assertThat(after.grown("etcd_server_proposals_applied_total", before)).isPositive();
-        assertThat(after.value("process_resident_memory_bytes")).isGreaterThan(10 << 20);
+        if (ProcFs.MOUNTED) {
+assertThat(after.value("process_resident_memory_bytes")).isGreaterThan(10 << 20);
+}
         assertThat(after.value("etcd_disk_wal_write_duration_seconds_count"))
                 .isEqualTo(after.value("etcd_disk_wal_fsync_duration_seconds_count"));
         String put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";

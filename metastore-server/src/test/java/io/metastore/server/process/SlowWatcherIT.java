@@ -17,6 +17,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.ProcFs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -64,6 +65,7 @@ class SlowWatcherIT {
 
     @BeforeEach
     void start() {
+        ProcFs.assumeMounted();
         member = new ProcessMember(Binaries.metastore(), directory.resolve("data")).start();
         for (int i = 0; i < CHANNELS + 1; i++) {
             channels.add(member.channel());

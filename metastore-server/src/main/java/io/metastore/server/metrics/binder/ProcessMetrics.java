@@ -36,10 +36,12 @@ final class ProcessMetrics {
             kernel();
         }
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-            metrics.gauge("process_open_fds", "Number of open file descriptors.", system::getOpenFileDescriptorCount);
+            if (canCountDescriptors(system)) {
+metrics.gauge("process_open_fds", "Number of open file descriptors.", system::getOpenFileDescriptorCount);
+metrics.gauge("os_fd_used", "The number of used file descriptors.", system::getOpenFileDescriptorCount);
+}
             metrics.gauge(
                     "process_max_fds", "Maximum number of open file descriptors.", system::getMaxFileDescriptorCount);
-            metrics.gauge("os_fd_used", "The number of used file descriptors.", system::getOpenFileDescriptorCount);
             metrics.gauge("os_fd_limit", "The file descriptor limit.", system::getMaxFileDescriptorCount);
             metrics.counter(
                     "process_cpu_seconds_total",
@@ -47,6 +49,14 @@ final class ProcessMetrics {
                     () -> system.getProcessCpuTime() / NANOS_PER_SECOND);
         }
         jvm();
+    }
+
+    private static boolean canCountDescriptors(UnixOperatingSystemMXBean system) {
+        try {
+            return system.getOpenFileDescriptorCount() >= 0;
+        } catch (InternalError linuxWithoutProc) {
+            return false;
+        }
     }
 
     private void kernel() {

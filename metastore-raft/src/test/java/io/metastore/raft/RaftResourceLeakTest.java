@@ -8,7 +8,6 @@ import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import io.metastore.raft.internal.rpc.MemberNodeOptions;
 import io.metastore.raft.internal.rpc.TransportRpcClient;
 import java.io.File;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import jdk.jfr.consumer.RecordingStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,8 +41,6 @@ class RaftResourceLeakTest {
                 .filter(name -> SHARED.stream().noneMatch(name::startsWith))
                 .toList();
     }
-
-    
 
     /** Flight Recorder suspends threads with SIGUSR2, whose handler jraft would replace. */
     @Test

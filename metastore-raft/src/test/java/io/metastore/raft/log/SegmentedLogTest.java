@@ -446,6 +446,4 @@ class SegmentedLogTest {
         return Thread.getAllStackTraces().keySet().stream()
                 .anyMatch(thread -> thread.getName().startsWith("raft-log-files") && !before.contains(thread));
     }
-
-    
 }

@@ -153,7 +153,9 @@ class ClusterMetricsTest {
         for (LocalMember member : cluster.members()) {
             soon(() -> {
                 Scrape scrape = scrape(member);
-                assertThat(MixinSeries.ALL).filteredOn(series -> !ProcFs.mayLackMetric(series.name())).allMatch(series -> scrape.has(series.name(), series.labels()));
+                assertThat(MixinSeries.ALL)
+                        .filteredOn(series -> !ProcFs.mayLackMetric(series.name()))
+                        .allMatch(series -> scrape.has(series.name(), series.labels()));
             });
         }
     }

@@ -81,8 +81,8 @@ class EtcdMetricsTest {
 
         Map<String, Family> same = new TreeMap<>(here);
         same.keySet().removeIf(name -> name.startsWith("metastore_"));
-same.keySet().removeIf(ProcFs::mayLackMetric);
-expected.keySet().removeIf(ProcFs::mayLackMetric);
+        same.keySet().removeIf(ProcFs::mayLackMetric);
+        expected.keySet().removeIf(ProcFs::mayLackMetric);
         assertThat(same).containsExactlyInAnyOrderEntriesOf(expected);
     }
 
@@ -188,8 +188,8 @@ expected.keySet().removeIf(ProcFs::mayLackMetric);
         assertThat(after.grown("etcd_server_proposals_committed_total", before)).isPositive();
         assertThat(after.grown("etcd_server_proposals_applied_total", before)).isPositive();
         if (ProcFs.MOUNTED) {
-assertThat(after.value("process_resident_memory_bytes")).isGreaterThan(10 << 20);
-}
+            assertThat(after.value("process_resident_memory_bytes")).isGreaterThan(10 << 20);
+        }
         assertThat(after.value("etcd_disk_wal_write_duration_seconds_count"))
                 .isEqualTo(after.value("etcd_disk_wal_fsync_duration_seconds_count"));
         String put = "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}";

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,11 +44,14 @@ class DamageIT {
     @TempDir
     Path directory;
 
-    private ProcessMember member;
+    @TempDir
+    static Path shared;
 
-    @BeforeEach
-    void writeAndKill() {
-        member = new ProcessMember(Binaries.metastore(), directory.resolve("data")).start();
+    private static ProcessMember member;
+
+    @BeforeAll
+    static void writeAndKill() throws IOException {
+        member = new ProcessMember(Binaries.metastore(), shared.resolve("data")).start();
         ManagedChannel channel = member.channel();
         for (int i = 0; i < WRITES; i++) {
             KVGrpc.newBlockingStub(channel)
@@ -60,6 +64,14 @@ class DamageIT {
         }
         channel.shutdownNow();
         member.kill();
+        FileTrees.copy(member.dataDir(), shared.resolve("intact"));
+    }
+
+    @BeforeEach
+    void restoreIntactMember() throws IOException {
+        member.runBy(Binaries.metastore());
+        FileTrees.delete(member.dataDir());
+        FileTrees.copy(shared.resolve("intact"), member.dataDir());
     }
 
     @AfterEach
@@ -202,8 +214,6 @@ class DamageIT {
     }
 
     private void refusedAfter(Damage damage) throws IOException {
-        Path sound = directory.resolve("sound");
-        FileTrees.copy(member.dataDir(), sound);
         damage.inflict();
 
         String said = member.startRefused();
@@ -211,8 +221,7 @@ class DamageIT {
         String reason = said.lines().reduce((earlier, later) -> later).orElse("");
         System.out.println("refused: " + reason);
         assertThat(said).containsIgnoringCase("log").containsPattern("(?i)damage|corrupt|missing|shorter|ends at|lost");
-        FileTrees.delete(member.dataDir());
-        FileTrees.copy(sound, member.dataDir());
+        restoreIntactMember();
         member.start();
         assertEverythingIsThere();
     }

@@ -44,8 +44,10 @@ class LauncherIT {
             assertThat(ProcessHandle.of(member.pid()).orElseThrow().descendants())
                     .isEmpty();
             if (ProcFs.MOUNTED) {
-assertThat(Path.of("/proc/" + member.pid() + "/cmdline")).content().startsWith("etcd\0");
-}
+                assertThat(Path.of("/proc/" + member.pid() + "/cmdline"))
+                        .content()
+                        .startsWith("etcd\0");
+            }
         }
     }
 
@@ -155,8 +157,8 @@ assertThat(Path.of("/proc/" + member.pid() + "/cmdline")).content().startsWith("
     void runsFromPathWithColonSpaceAndWildcard() throws IOException {
         Path bin = Path.of(Binaries.metastore().command().get(0)).getParent();
         // The launcher needs /proc to work around a colon.
-String name = ProcFs.MOUNTED ? "a: [b]*" : "a [b]*";
-Path home = Files.createDirectories(directory.resolve(name + "/bin")).getParent();
+        String name = ProcFs.MOUNTED ? "a: [b]*" : "a [b]*";
+        Path home = Files.createDirectories(directory.resolve(name + "/bin")).getParent();
         Files.createSymbolicLink(home.resolve("lib"), bin.resolveSibling("lib"));
         Path launcher = Files.copy(bin.resolve("metastore"), home.resolve("bin/metastore"));
 

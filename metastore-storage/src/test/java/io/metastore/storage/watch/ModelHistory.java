@@ -10,11 +10,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** A naive history that keeps all changes in a list. */
+/** A naive history that keeps all changes in memory. */
 final class ModelHistory implements WatchHistory {
     private final List<Change> changes = new ArrayList<>();
+    private final Map<Key, NavigableMap<Long, Change>> versions = new HashMap<>();
+    private final NavigableMap<Long, List<Change>> revisions = new TreeMap<>();
     private final Map<Key, KeyValue> live = new HashMap<>();
     private long written = 1;
     private long current = 1;
@@ -41,6 +45,9 @@ final class ModelHistory implements WatchHistory {
         if (!made.isEmpty()) {
             written++;
             changes.addAll(made);
+            revisions.put(written, List.copyOf(made));
+            made.forEach(change -> versions.computeIfAbsent(change.key(), key -> new TreeMap<>())
+                    .put(written, change));
         }
         return made;
     }
@@ -102,11 +109,8 @@ final class ModelHistory implements WatchHistory {
             throw new CompactedException(compacted);
         }
         long end = Math.min(toRevision, fromRevision + maxRevisions - 1);
-        for (Change change : changes) {
-            long revision = change.revision().main();
-            if (revision >= fromRevision && revision <= end) {
-                visitor.accept(change);
-            }
+        if (fromRevision <= end) {
+            revisions.subMap(fromRevision, true, end, true).values().forEach(revision -> revision.forEach(visitor));
         }
         return end + 1;
     }
@@ -123,12 +127,10 @@ final class ModelHistory implements WatchHistory {
 
     /** The marshaled KeyValue at a revision, however old. */
     byte[] valueAt(Key key, long revision) {
-        Change newest = null;
-        for (Change change : changes) {
-            if (change.key().equals(key) && change.revision().main() <= revision) {
-                newest = change;
-            }
-        }
-        return newest == null || newest.tombstone() ? null : newest.keyValue();
+        Map.Entry<Long, Change> newest =
+                versions.containsKey(key) ? versions.get(key).floorEntry(revision) : null;
+        return newest == null || newest.getValue().tombstone()
+                ? null
+                : newest.getValue().keyValue();
     }
 }

@@ -256,6 +256,7 @@ final class RandomHub {
     private record WatchChecker(ModelHistory history, Watch watch) {
 
         void check(List<WatchResponse> responses) {
+            List<Change> wanted = wanted();
             boolean created = false;
             boolean ended = false;
             long compacted = 0;
@@ -265,7 +266,7 @@ final class RandomHub {
             for (WatchResponse response : responses) {
                 if (response.getWatchId() == -1) {
                     if (created && !ended) {
-                        bookmark = bookmark(response, events);
+                        bookmark = bookmark(response, events, wanted);
                     }
                     continue;
                 }
@@ -282,7 +283,7 @@ final class RandomHub {
                     continue;
                 }
                 if (response.getEventsCount() == 0) {
-                    bookmark = bookmark(response, events);
+                    bookmark = bookmark(response, events, wanted);
                     continue;
                 }
                 long first = response.getEvents(0).getKv().getModRevision();
@@ -292,7 +293,6 @@ final class RandomHub {
                 assertThat(covered).isGreaterThanOrEqualTo(lastRevision(events));
             }
             assertThat(created).isTrue();
-            List<Change> wanted = wanted();
             if (watch.canceled || compacted != 0) {
                 assertThat(events.size()).isLessThanOrEqualTo(wanted.size());
                 wanted = wanted.subList(0, events.size());
@@ -305,10 +305,10 @@ final class RandomHub {
         }
 
         /** Checks that all events up to a progress notification's revision arrived before it. */
-        private long bookmark(WatchResponse response, List<Event> events) {
+        private long bookmark(WatchResponse response, List<Event> events, List<Change> wanted) {
             long revision = response.getHeader().getRevision();
             assertThat(revision).isGreaterThanOrEqualTo(watch.askedStart);
-            long expected = wanted().stream()
+            long expected = wanted.stream()
                     .filter(change -> change.revision().main() <= revision)
                     .count();
             assertThat(events).as("complete up to the bookmark " + revision).hasSize((int) expected);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.KeyRange;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import net.jqwik.api.ForAll;
@@ -32,8 +33,9 @@ class WatcherIndexTest {
             Key key = key(random);
             List<Watching> found = new ArrayList<>();
             index.forEachWatching(key, found::add);
+            found.sort(Comparator.comparingInt(Watching::id));
             assertThat(found)
-                    .containsExactlyInAnyOrderElementsOf(all.stream()
+                    .isEqualTo(all.stream()
                             .filter(watching -> watching.range().contains(key))
                             .toList());
         }

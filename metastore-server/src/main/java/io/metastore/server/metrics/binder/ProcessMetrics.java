@@ -37,9 +37,10 @@ final class ProcessMetrics {
         }
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             if (canCountDescriptors(system)) {
-metrics.gauge("process_open_fds", "Number of open file descriptors.", system::getOpenFileDescriptorCount);
-metrics.gauge("os_fd_used", "The number of used file descriptors.", system::getOpenFileDescriptorCount);
-}
+                metrics.gauge(
+                        "process_open_fds", "Number of open file descriptors.", system::getOpenFileDescriptorCount);
+                metrics.gauge("os_fd_used", "The number of used file descriptors.", system::getOpenFileDescriptorCount);
+            }
             metrics.gauge(
                     "process_max_fds", "Maximum number of open file descriptors.", system::getMaxFileDescriptorCount);
             metrics.gauge("os_fd_limit", "The file descriptor limit.", system::getMaxFileDescriptorCount);

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("compat")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class LargeRevisionBackupIT {
-    private static final int KEYS = Integer.getInteger("backup.keys", 400_000);
+    private static final int KEYS = Integer.getInteger("backup.keys", 100_000);
+
+    /** Long keys make a large revision in less time than many keys. */
+    private static final int KEY_PADDING = Integer.getInteger("backup.keyPadding", 500);
 
     @TempDir
     Path scratch;
@@ -35,7 +38,7 @@ class LargeRevisionBackupIT {
                 new BackedUpStore(root, scratch, RocksEngine.open(scratch.resolve("state"), EngineConfig.DEFAULT))) {
             for (int i = 0; i < KEYS; i += 1000) {
                 store.apply(IntStream.range(i, i + 1000)
-                        .mapToObj(n -> BackedUpStore.put("k".repeat(60) + (10_000_000 + n), 0))
+                        .mapToObj(n -> BackedUpStore.put("k".repeat(KEY_PADDING) + (10_000_000 + n), 0))
                         .toArray(Command[]::new));
             }
             store.startBackup();

@@ -63,9 +63,11 @@ class DifferentialRegressionIT {
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        etcd = new ProcessMember(Binaries.etcd().withFlags("--unsafe-no-fsync"), directory.resolve("a")).start();
+        etcd = new ProcessMember(Binaries.etcd().withFlags("--unsafe-no-fsync"), directory.resolve("a"));
+        etcd.launch();
         metastore =
                 new ProcessMember(Binaries.metastore().withFlags("--unsafe-no-fsync"), directory.resolve("b")).start();
+        etcd.awaitReady();
         first = new Side("etcd", etcd, ProcessMember::channel);
         second = new Side("metastore", metastore, ProcessMember::channel);
         run = new LockStep(0, first, second);

@@ -45,10 +45,12 @@ abstract class EtcdctlContract {
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
         Path etcdctl = Binaries.etcdctl();
-        Program reference = Binaries.etcd();
-        Program compared = other();
-        etcd = new ProcessMember(reference, directory.resolve("etcd")).start();
+        Program reference = Binaries.etcd().withFlags("--bcrypt-cost=4");
+        Program compared = other().withFlags("--bcrypt-cost=4");
+        etcd = new ProcessMember(reference, directory.resolve("etcd"));
+        etcd.launch();
         other = new ProcessMember(compared, directory.resolve("other")).start();
+        etcd.awaitReady();
         atEtcd = new Shell(etcdctl, etcd, Files.createDirectory(directory.resolve("at-etcd")));
         atOther = new Shell(etcdctl, other, Files.createDirectory(directory.resolve("at-other")));
     }

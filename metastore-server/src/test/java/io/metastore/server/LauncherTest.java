@@ -1,6 +1,7 @@
 package io.metastore.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.metastore.server.config.Version;
 import java.io.IOException;
@@ -116,6 +117,7 @@ class LauncherTest {
 
     @Test
     void configurationFromAPipeReachesBothParserAndServer() throws Exception {
+assumeThat(Path.of("/dev/fd")).isDirectory();
         Path java = java(directory.resolve("java"));
         Files.writeString(java, Files.readString(java) + "cat /dev/fd/8\n");
         ProcessBuilder command = new ProcessBuilder(
@@ -247,7 +249,7 @@ class LauncherTest {
     private static Path java(Path file) throws IOException {
         Files.writeString(file, """
                 #!/bin/sh
-                case $* in *ConfiguredBudget*) exec '%s/bin/java' -cp '%s' "$@" ;; esac
+                case $* in *ConfiguredBudget*) LD_LIBRARY_PATH='%1$s/lib/server:%1$s/lib' exec '%1$s/bin/java' -cp '%2$s' "$@" ;; esac
                 echo "$@"
                 """.formatted(System.getProperty("java.home"), System.getProperty("java.class.path")));
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));

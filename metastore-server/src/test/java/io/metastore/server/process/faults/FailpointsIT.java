@@ -2,6 +2,7 @@ package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.ProcFs;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
 import io.metastore.server.process.failpoints.Failpoint;
@@ -45,6 +46,7 @@ class FailpointsIT {
     @Test
     void clientsSeeOneHistoryWhereverAMemberCrashes(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
+ProcFs.assumeMounted();
         boolean disks = Means.DISKS.areThere(directory);
         Program server = Binaries.metastore().withJavaOption(Failpoint.javaOption(directory));
 

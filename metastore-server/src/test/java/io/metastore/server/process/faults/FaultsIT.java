@@ -2,6 +2,7 @@ package io.metastore.server.process.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.metastore.server.ProcFs;
 import io.metastore.server.process.Binaries;
 import java.nio.file.Path;
 import java.util.Set;
@@ -38,6 +39,7 @@ class FaultsIT {
     @Test
     void clientsSeeOneHistoryWhateverHappens(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
+ProcFs.assumeMounted();
         Set<FaultKind> kinds = Means.possible(directory);
         kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS, FaultRound.LEARNERS));
         String names = System.getProperty("faults.kinds");

@@ -74,24 +74,40 @@
     <seed>7</seed>
     <slf4j.version>2.0.19</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
-    <!-- The default build checks the packaged server with these; the integration profile runs all. -->
-    <test.itIncludes>**/JetcdContractIT.java,**/LauncherIT.java</test.itIncludes>
-    <!-- Tagged tests that take minutes run by profile only. -->
+    <!-- Unit tests that take seconds each. The integration profile runs them, and the default build runs all others. -->
+    <test.long>
+      *InterleavingTest, *PropertyTest,
+      CompactedFollowerTest, FastFailoverTest, FatalErrorTest, FollowerReadIndexPolicyTest, LogDamageTest, LogTruncationTest,
+      MembershipChangeTest, RaftStartTest, ReadQuorumTest, SlowFollowersTest, SnapshotInstallTest, SoleVoterTest,
+      CatchUpByKeyTest, KeyBrowserTest, KeyCountsTest, LessorTest, ModelTest, PrefixReaderTest, RocksEngineTest, SimulatorTest,
+      SlowReaderTest, WatchRegressionTest, WatchThreadsTest,
+      AdmissionTest, AuditLogTest, ChangedSettingsTest, ClientTlsTest, ClusterMetricsTest, ContinuousBackupTest, DiskSpaceTest,
+      DowngradeTest, Http2ClientsTest, LivenessTest, LocalClusterTest, MembershipTest, PeerConnectionsTest, PeerNetworkTest,
+      PeerTlsTest, RevisionCheckerTest, S3StorageTest, SnapshotStreamTest, StandbyTest,
+      FailoverTest, JoinTest, MetaStoreLifecycleTest, RecipeFaultsTest, RemoteBuilderTest, RemoteContractTest, RetentionTest,
+      TestClusterTest,
+      CompactLoadTest, LoadCommandTest, LoadsTest, ReportCommandTest, ScenariosTest, WorkloadCommandTest
+    </test.long>
+    <!-- Integration tests of the default build. The integration profile runs all others. -->
+    <test.smoke>JetcdContractIT, LauncherIT, ShadedJarIT</test.smoke>
+    <test.itIncludes>${test.smoke}</test.itIncludes>
+    <!-- Prints only totals and failures. Stack traces and the output of tests go to target/*-reports. -->
+    <test.quiet>true</test.quiet>
+    <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
+    <!-- Tests with this tag take minutes and run only on request. -->
     <test.excludedGroups>slow</test.excludedGroups>
-    <!--
-      For all tests of a module together, against one that hangs: three times what they take on two slow cores. Runs that were
-      asked to be longer need more.
-    -->
+    <!-- Timeouts for all tests of a module together. Longer runs must raise them. -->
     <test.seconds>1500</test.seconds>
     <test.itSeconds>2700</test.itSeconds>
-    <!-- For tests and their members. Most live for seconds, in which the optimizing compiler takes more than it gives. -->
+    <!-- Most test JVMs and members exit before the optimizing compiler pays off. -->
     <test.compiler>-XX:TieredStopAtLevel=1</test.compiler>
-    <!-- For members that are killed after seconds, and would spend a quarter of their CPU on compiling what is merely warm. -->
+    <!-- Members that are killed after seconds would spend a quarter of their CPU time on compilation. -->
     <test.shortLived>${test.compiler} -XX:CompileThresholdScaling=5</test.shortLived>
-    <!-- Where all cores are busy, what G1 does beside the tests takes their time. -->
+    <!-- With all cores busy, the concurrent work of G1 slows the tests. -->
     <test.collector>-XX:+UseSerialGC</test.collector>
-    <!-- Counting which branches were taken slows every test. With false, "verify" reports them in target/site/jacoco. -->
-    <jacoco.skip>true</jacoco.skip>
+    <test.jvm>-ea ${test.compiler} ${test.collector} "-Djava.io.tmpdir=${test.tmpdir}"</test.jvm>
+    <!-- The coverage profile puts its agent here. -->
+    <argLine/>
     <test.itHeap>1g</test.itHeap>
     <!-- True skips the AOT/CDS training run of the distribution, which takes about 20 s. -->
     <training.skip>false</training.skip>
@@ -456,7 +472,7 @@
                 <compilerArgs combine.self="override">
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xlint:all,-processing,-serial</arg>
+                  <arg>-Xlint:all,-classfile,-processing,-serial</arg>
                   <arg>${compiler.test-checks}</arg>
                 </compilerArgs>
               </configuration>
@@ -469,10 +485,17 @@
           <version>3.5.4</version>
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
-            <!-- Two classes at a time: many wait for elections. In a JVM each, as they look at its threads and its log. -->
+            <excludes>
+              <exclude>**/*$*, ${test.long}</exclude>
+            </excludes>
+            <statelessTestsetInfoReporter>
+              <disable>${test.quiet}</disable>
+            </statelessTestsetInfoReporter>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <!-- Many classes wait for elections. They inspect threads and logs, so concurrent ones need separate JVMs. -->
             <forkCount>2</forkCount>
             <!-- Lincheck looks into comparators. Jazzer's hooks would stay in the classes of all tests that follow. -->
-            <argLine>@{argLine} -ea -Xmx1g ${test.compiler} ${test.collector} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
+            <argLine>@{argLine} -Xmx1g ${test.jvm} --add-opens=java.base/java.util=ALL-UNNAMED -Djazzer.hooks=${fuzz.hooks}</argLine>
             <forkedProcessTimeoutInSeconds>${test.seconds}</forkedProcessTimeoutInSeconds>
             <systemPropertyVariables>
               <seed>${seed}</seed>
@@ -486,21 +509,25 @@
           <version>3.5.4</version>
           <configuration>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
-            <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.compiler} -Dmetastore.java.opts=${test.compiler}</argLine>
+            <argLine>@{argLine} -Xmx${test.itHeap} ${test.jvm} -Dmetastore.java.opts=${test.compiler}</argLine>
             <forkedProcessTimeoutInSeconds>${test.itSeconds}</forkedProcessTimeoutInSeconds>
             <includes>
               <include>${test.itIncludes}</include>
             </includes>
             <trimStackTrace>false</trimStackTrace>
-            <!-- Two classes at a time: they mostly wait for processes. A class that measures how others are served says @Isolated. -->
+            <statelessTestsetInfoReporter>
+              <disable>${test.quiet}</disable>
+            </statelessTestsetInfoReporter>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
+            <!-- The classes often wait for processes. Those that measure latency or memory are @Isolated. -->
             <properties>
               <configurationParameters>
                 junit.jupiter.execution.parallel.enabled = true
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
                 junit.jupiter.execution.parallel.config.strategy = fixed
-                junit.jupiter.execution.parallel.config.fixed.parallelism = 2
-                junit.jupiter.execution.parallel.config.fixed.max-pool-size = 2
+                junit.jupiter.execution.parallel.config.fixed.parallelism = 3
+                junit.jupiter.execution.parallel.config.fixed.max-pool-size = 3
               </configurationParameters>
             </properties>
           </configuration>
@@ -512,6 +539,11 @@
               </goals>
             </execution>
           </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.jacoco</groupId>
+          <artifactId>jacoco-maven-plugin</artifactId>
+          <version>0.8.13</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -570,35 +602,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.13</version>
-        <executions>
-          <execution>
-            <goals>
-              <goal>prepare-agent</goal>
-            </goals>
-            <configuration>
-              <!-- Else it rewrites every class of every library too, in each JVM of the tests. -->
-              <includes>
-                <include>io.metastore.*</include>
-              </includes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>report</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>report</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-      </plugin>
     </plugins>
   </build>
   <profiles>
@@ -615,10 +618,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- All integration tests instead of the unit tests: server processes, faults and comparisons with a real etcd. -->
+      <!-- The tests that the default build leaves out: long unit tests, server processes, faults and comparisons with etcd. -->
       <id>integration</id>
       <properties>
         <test.itIncludes>**/*IT.java</test.itIncludes>
+        <test.quiet>false</test.quiet>
       </properties>
       <build>
         <plugins>
@@ -626,8 +630,71 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
-              <skip>true</skip>
+              <includes>
+                <include>${test.long}</include>
+              </includes>
+              <excludes>
+                <exclude>**/*$*</exclude>
+              </excludes>
+              <redirectTestOutputToFile>true</redirectTestOutputToFile>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>**/*$*, ${test.smoke}</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- For test goals after a complete build. The compile phase then only lets the modules find each other's classes. -->
+      <id>prebuilt</id>
+      <properties>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.main.skip>true</maven.main.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <protobuf.skip>true</protobuf.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Writes a coverage report to target/site/jacoco. It slows every test. -->
+      <id>coverage</id>
+      <activation>
+        <property>
+          <name>jacoco.skip</name>
+          <value>false</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                </goals>
+                <configuration>
+                  <!-- Otherwise the agent also instruments every library. -->
+                  <includes>
+                    <include>io.metastore.*</include>
+                  </includes>
+                </configuration>
+              </execution>
+              <execution>
+                <id>report</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

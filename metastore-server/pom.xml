@@ -491,7 +491,10 @@
             </goals>
             <configuration>
               <groups>faults</groups>
-              <argLine>@{argLine} -ea -Xmx${test.itHeap} ${test.compiler} ${test.collector}</argLine>
+              <excludes>
+                <exclude>**/*$*, ${test.smoke}</exclude>
+              </excludes>
+              <argLine>@{argLine} -Xmx${test.itHeap} ${test.jvm}</argLine>
               <systemPropertyVariables>
                 <metastore.java.opts>${test.shortLived}</metastore.java.opts>
               </systemPropertyVariables>
@@ -520,6 +523,7 @@
       <id>compat</id>
       <properties>
         <test.excludedGroups>slow</test.excludedGroups>
+        <test.long>None</test.long>
         <test.itIncludes>**/*IT.java</test.itIncludes>
       </properties>
     </profile>
@@ -533,6 +537,7 @@
       </activation>
       <properties>
         <test.excludedGroups>nothing</test.excludedGroups>
+        <test.long>None</test.long>
         <test.itIncludes>**/*IT.java</test.itIncludes>
         <test.compiler/>
       </properties>
@@ -540,6 +545,9 @@
     <!-- The fault tests at full length, in the place of the other integration tests. See docs/testing.md. -->
     <profile>
       <id>nightly</id>
+      <properties>
+        <test.quiet>false</test.quiet>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -624,6 +632,7 @@
                   <reportNameSuffix>one</reportNameSuffix>
                   <systemPropertyVariables>
                     <kills>50</kills>
+                    <kills.calls>56000</kills.calls>
                     <cuts>20</cuts>
                     <damage.cases>200</damage.cases>
                   </systemPropertyVariables>

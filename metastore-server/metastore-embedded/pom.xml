@@ -245,9 +245,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <includes>
-            <include>**/*IT.java</include>
-          </includes>
+          <!-- The shaded jar, even if an earlier Maven run built it. -->
+          <classesDirectory>${project.build.directory}/${project.build.finalName}.jar</classesDirectory>
         </configuration>
       </plugin>
       <plugin>

@@ -117,7 +117,7 @@ class LauncherTest {
 
     @Test
     void configurationFromAPipeReachesBothParserAndServer() throws Exception {
-assumeThat(Path.of("/dev/fd")).isDirectory();
+        assumeThat(Path.of("/dev/fd")).isDirectory();
         Path java = java(directory.resolve("java"));
         Files.writeString(java, Files.readString(java) + "cat /dev/fd/8\n");
         ProcessBuilder command = new ProcessBuilder(

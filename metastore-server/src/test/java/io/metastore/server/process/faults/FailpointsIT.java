@@ -46,7 +46,7 @@ class FailpointsIT {
     @Test
     void clientsSeeOneHistoryWhereverAMemberCrashes(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
-ProcFs.assumeMounted();
+        ProcFs.assumeMounted();
         boolean disks = Means.DISKS.areThere(directory);
         Program server = Binaries.metastore().withJavaOption(Failpoint.javaOption(directory));
 

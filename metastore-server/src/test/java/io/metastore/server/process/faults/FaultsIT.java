@@ -39,7 +39,7 @@ class FaultsIT {
     @Test
     void clientsSeeOneHistoryWhateverHappens(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
-ProcFs.assumeMounted();
+        ProcFs.assumeMounted();
         Set<FaultKind> kinds = Means.possible(directory);
         kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS, FaultRound.LEARNERS));
         String names = System.getProperty("faults.kinds");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.server.ProcFs;
 import io.metastore.server.cluster.LocalCluster.LocalMember;
 import io.metastore.server.config.Flag;
 import io.metastore.server.docs.GeneratedPage;
@@ -21,14 +22,11 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Generates the metrics reference by scraping members after every family has been used. */
 @Timeout(120)
 @Tag("member")
-@EnabledOnOs(value = OS.LINUX, disabledReason = "some process metrics come from /proc")
 class MetricsReferenceTest {
     private static final String INTRODUCTION = """
             # Metrics
@@ -49,6 +47,7 @@ class MetricsReferenceTest {
 
     @Test
     void referenceIsUpToDate(@TempDir Path directory) throws Exception {
+        ProcFs.assumeMounted();
         add(snapshotTransfers());
         add(standby());
         try (LocalCluster cluster = new LocalCluster(

@@ -33,6 +33,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.ProcFs;
 import io.metastore.server.auth.AuthConfig;
 import io.metastore.server.auth.TokenOptions;
 import io.metastore.server.tls.TestCa;
@@ -58,6 +59,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -105,6 +107,11 @@ class AbuseIT {
     /** Runs one kind of abuse to completion. */
     private interface Abuse {
         void run(int times) throws Exception;
+    }
+
+    @BeforeAll
+    static void needsProc() {
+        ProcFs.assumeMounted();
     }
 
     @BeforeEach

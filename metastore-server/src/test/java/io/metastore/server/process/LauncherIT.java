@@ -40,14 +40,11 @@ class LauncherIT {
 
     @Test
     void launcherExecsServerSoSignalsReachIt() {
+        ProcFs.assumeMounted();
         try (ProcessMember member = start()) {
             assertThat(ProcessHandle.of(member.pid()).orElseThrow().descendants())
                     .isEmpty();
-            if (ProcFs.MOUNTED) {
-                assertThat(Path.of("/proc/" + member.pid() + "/cmdline"))
-                        .content()
-                        .startsWith("etcd\0");
-            }
+            assertThat(Path.of("/proc/" + member.pid() + "/cmdline")).content().startsWith("etcd\0");
         }
     }
 

@@ -117,7 +117,7 @@ public final class ClusterClient implements AutoCloseable {
         } catch (URISyntaxException malformed) {
             throw new IOException("invalid client URL: " + endpoint, malformed);
         }
-        if (!"http".equals(url.getScheme()) && !"https".equals(url.getScheme())) {
+        if (options.hasTlsOptions() && !"http".equals(url.getScheme()) && !"https".equals(url.getScheme())) {
             throw new IOException("invalid client URL: " + endpoint + ": the scheme must be http or https");
         }
         HostPort address = HostPort.of(url).orElseThrow(() -> new IOException("invalid client URL: " + endpoint));

@@ -1,5 +1,6 @@
 package io.metastore.server.backup;
 
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Subcommands;
@@ -80,13 +81,10 @@ public final class SnapshotCommand {
         if (files.size() != 1) {
             throw new BadArguments("snapshot save expects one argument <filename>");
         }
-        ClusterClient client = new ClusterClient(options, environment);
+        ClusterClient client = new ClusterClient(options, ConnectionOptions.variablesForOneMember(options, environment, err));
         if (client.endpoints().size() > 1) {
-            String source = options.hasMatchedOption("--endpoints")
-                    ? ""
-                    : " (from ETCDCTL_ENDPOINTS; select one with --endpoints)";
-            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]%s"
-                    .formatted(String.join(" ", client.endpoints()), source));
+            throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
+                    .formatted(String.join(" ", client.endpoints())));
         }
         String version = new SnapshotSave(client, Progress.onTerminal(err)).to(Path.of(files.get(0)));
         out.println("Snapshot saved at " + files.get(0));
@@ -150,7 +148,7 @@ public final class SnapshotCommand {
 
     private static CommandSpec spec() {
         CommandSpec save = ClusterClient.addOptions(
-                command("save", "Saves a snapshot of a running member to a file."), "Client URL of the member.");
+                command("save", "Saves a snapshot of a running member to a file."), "Client URL of the member; overrides all ETCDCTL_ variables.");
         CommandSpec status = command(
                         "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
                 .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import java.io.PrintStream;
 import com.google.common.base.Splitter;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -54,9 +55,25 @@ public final class ConnectionOptions {
         }
     }
 
+    /**
+     * The variables that apply to a command for one member: all if ETCDCTL_ENDPOINTS selects that member, and otherwise
+     * none. Earlier releases ignored them, so a script may run with variables that describe another server.
+     */
+    public static Map<String, String> variablesForOneMember(ParseResult flags, Map<String, String> environment, PrintStream err) {
+        String endpoints = environment.getOrDefault("ETCDCTL_ENDPOINTS", "");
+        if (flags.hasMatchedOption("--endpoints") || endpoints.isEmpty()) {
+            return Map.of();
+        }
+        if (endpoints.contains(",")) {
+            err.println("Warning: ETCDCTL_ENDPOINTS lists several members; ignoring the ETCDCTL_ variables and using " + DEFAULT_ENDPOINT);
+            return Map.of();
+        }
+        err.println("Using " + endpoints + " from ETCDCTL_ENDPOINTS");
+        return environment;
+    }
+
     /** Declares the options. */
     public static CommandSpec addTo(CommandSpec command, String endpointsDescription) {
-        command.usageMessage().footer("Connection options default to etcdctl's ETCDCTL_ variables.");
         return command.addOption(text("--endpoints", endpointsDescription).toBuilder()
                         .names("--endpoint", "--endpoints")
                         .paramLabel("'" + DEFAULT_ENDPOINT + "'")
@@ -83,8 +100,11 @@ public final class ConnectionOptions {
         if (schemeEnd >= 0) {
             return endpoint.substring(0, schemeEnd).toLowerCase(Locale.ROOT) + endpoint.substring(schemeEnd);
         }
-        boolean tls = isSet("cacert") || isSet("cert") || isSet("key") || skipsVerification();
-        return (tls ? "https://" : "http://") + endpoint;
+        return (hasTlsOptions() ? "https://" : "http://") + endpoint;
+    }
+
+    public boolean hasTlsOptions() {
+        return isSet("cacert") || isSet("cert") || skipsVerification();
     }
 
     /** The user name, or an empty string for no login. */

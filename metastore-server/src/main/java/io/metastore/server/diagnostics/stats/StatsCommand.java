@@ -77,7 +77,8 @@ public final class StatsCommand {
         try {
             ParseResult command = Subcommands.parse(spec(), arguments, out).orElse(null);
             if (command != null) {
-                out.print(fetch(command, new ConnectionOptions(command, environment), err));
+                Map<String, String> variables = ConnectionOptions.variablesForOneMember(command, environment, err);
+                out.print(fetch(command, new ConnectionOptions(command, variables)));
             }
             return 0;
         } catch (CommandLine.ParameterException | IllegalArgumentException wrong) {
@@ -92,11 +93,11 @@ public final class StatsCommand {
         }
     }
 
-    private static String fetch(ParseResult command, ConnectionOptions connection, PrintStream err)
+    private static String fetch(ParseResult command, ConnectionOptions connection)
             throws IOException, InterruptedException {
         String base = connection.urlOf(connection.endpoints().get(0)).replaceFirst("/+$", "");
         if (connection.endpoints().size() > 1) {
-            err.println("Statistics of " + base + "; select another member with --endpoint");
+            throw new IllegalArgumentException("statistics are per member: pass one endpoint");
         }
         try {
             return fetchFrom(base, command, connection);
@@ -185,7 +186,7 @@ public final class StatsCommand {
         spec.usageMessage().description(description);
         new TreeMap<>(REPORTS.getOrDefault(name, Map.of()))
                 .forEach((option, meaning) -> spec.addOption(text("--" + option, meaning)));
-        return ConnectionOptions.addTo(spec, "Client URL of the member.")
+        return ConnectionOptions.addTo(spec, "Client URL of the member; overrides all ETCDCTL_ variables.")
                 .addOption(text("--write-out", "Output format: 'text' or 'json'."))
                 .addOption(Subcommands.helpOption());
     }

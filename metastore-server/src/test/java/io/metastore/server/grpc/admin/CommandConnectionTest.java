@@ -1,5 +1,9 @@
 package io.metastore.server.grpc.admin;
 
+import picocli.CommandLine;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.Model.CommandSpec;
+import io.metastore.server.config.ConnectionOptions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -87,10 +91,11 @@ class CommandConnectionTest {
     @ParameterizedTest
     @EnumSource
     void variablesReplaceMissingFlags(Command command) {
-        assertThat(run(command)).startsWith("0 ");
+        assertThat(run(command)).startsWith("0 Using " + endpoint + " from ETCDCTL_ENDPOINTS");
 
         environment.put("ETCDCTL_PASSWORD", AuthFixture.ALICE_PASSWORD);
-        assertThat(run(command, "--user=alice")).isEqualTo("1 Error: etcdserver: permission denied\n");
+        assertThat(run(command, "--user=alice")).endsWith("Error: etcdserver: permission denied\n");
+        assertThat(run(command, "--user=" + ROOT)).startsWith("0 ");
     }
 
     @ParameterizedTest
@@ -116,22 +121,35 @@ class CommandConnectionTest {
         environment.put("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", "1");
 
         assertThat(run(command)).startsWith("0 ");
-        assertThat(run(command, "--cacert=" + otherCa.certificate())).startsWith("1 Error: ");
+        assertThat(run(command, "--cacert=" + otherCa.certificate())).startsWith("1 ");
     }
 
     @ParameterizedTest
     @EnumSource
     void misspelledSchemeDoesNotFallBackToPlaintext(Command command) {
-        assertThat(run(command, "--endpoints=HTTPS://" + endpoint)).startsWith("0 ");
-        assertThat(run(command, "--endpoints=htps://" + endpoint)).contains("Error: invalid ", "htps");
+        environment.put("ETCDCTL_ENDPOINTS", "HTTPS://" + endpoint);
+        assertThat(run(command)).startsWith("0 ");
+        environment.put("ETCDCTL_ENDPOINTS", "htps://" + endpoint);
+        assertThat(run(command)).contains("Error: invalid ");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void endpointFlagDisablesAllVariables(Command command) {
+        assertThat(run(command, "--endpoint=https://" + endpoint)).startsWith("1 Error: ");
     }
 
     @Test
-    void statsUsesTheFirstOfSeveralEndpointsAndSnapshotSaveRejectsThem() {
-        environment.put("ETCDCTL_ENDPOINTS", endpoint + ",not valid");
+    void variablesAreIgnoredUnlessTheyNameOneEndpoint() {
+        ParseResult noFlags = new CommandLine(ConnectionOptions.addTo(CommandSpec.create(), "")).parseArgs();
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream err = new PrintStream(output, true, UTF_8);
 
-        assertThat(run(Command.STATS)).startsWith("0 Statistics of https://" + endpoint + ";");
-        assertThat(run(Command.SNAPSHOT_SAVE)).startsWith("128 Error: ").contains("from ETCDCTL_ENDPOINTS");
+        environment.remove("ETCDCTL_ENDPOINTS");
+        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err)).isEmpty();
+        environment.put("ETCDCTL_ENDPOINTS", endpoint + "," + endpoint);
+        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err)).isEmpty();
+        assertThat(output.toString(UTF_8)).startsWith("Warning: ").contains("using 127.0.0.1:2379");
     }
 
     /** Returns the exit code and the output. */

@@ -1,8 +1,8 @@
 package io.metastore.server.backup;
 
-import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.backup.store.Location;
 import io.metastore.server.config.ConfigException;
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Subcommands;
 import io.metastore.server.data.StartException;
 import io.metastore.storage.backup.SnapshotStatus;
@@ -81,7 +81,8 @@ public final class SnapshotCommand {
         if (files.size() != 1) {
             throw new BadArguments("snapshot save expects one argument <filename>");
         }
-        ClusterClient client = new ClusterClient(options, ConnectionOptions.variablesForOneMember(options, environment, err));
+        ClusterClient client =
+                new ClusterClient(options, ConnectionOptions.variablesForOneMember(options, environment, err));
         if (client.endpoints().size() > 1) {
             throw new BadArguments("snapshot must be requested to one selected node, not multiple [%s]"
                     .formatted(String.join(" ", client.endpoints())));
@@ -148,7 +149,8 @@ public final class SnapshotCommand {
 
     private static CommandSpec spec() {
         CommandSpec save = ClusterClient.addOptions(
-                command("save", "Saves a snapshot of a running member to a file."), "Client URL of the member; overrides all ETCDCTL_ variables.");
+                command("save", "Saves a snapshot of a running member to a file."),
+                "Client URL of the member; overrides all ETCDCTL_ variables.");
         CommandSpec status = command(
                         "status", "Prints a snapshot's hash, revision, key count and size, and checks its structure.")
                 .addOption(text("--write-out", "-w", "Output format: simple, json, fields or table.", "simple"));

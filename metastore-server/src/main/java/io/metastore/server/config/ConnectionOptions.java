@@ -1,11 +1,11 @@
 package io.metastore.server.config;
 
-import java.io.PrintStream;
 import com.google.common.base.Splitter;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.File;
+import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -59,13 +59,15 @@ public final class ConnectionOptions {
      * The variables that apply to a command for one member: all if ETCDCTL_ENDPOINTS selects that member, and otherwise
      * none. Earlier releases ignored them, so a script may run with variables that describe another server.
      */
-    public static Map<String, String> variablesForOneMember(ParseResult flags, Map<String, String> environment, PrintStream err) {
+    public static Map<String, String> variablesForOneMember(
+            ParseResult flags, Map<String, String> environment, PrintStream err) {
         String endpoints = environment.getOrDefault("ETCDCTL_ENDPOINTS", "");
         if (flags.hasMatchedOption("--endpoints") || endpoints.isEmpty()) {
             return Map.of();
         }
         if (endpoints.contains(",")) {
-            err.println("Warning: ETCDCTL_ENDPOINTS lists several members; ignoring the ETCDCTL_ variables and using " + DEFAULT_ENDPOINT);
+            err.println("Warning: ETCDCTL_ENDPOINTS lists several members; ignoring the ETCDCTL_ variables and using "
+                    + DEFAULT_ENDPOINT);
             return Map.of();
         }
         err.println("Using " + endpoints + " from ETCDCTL_ENDPOINTS");

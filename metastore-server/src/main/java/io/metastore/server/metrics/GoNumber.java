@@ -5,7 +5,7 @@ import java.math.BigDecimal;
 /** Formats numbers like the Prometheus Go client: 1, 0.001, 1.048576e+06. */
 final class GoNumber {
     /** Go uses an exponent above this many integer digits (Go: strconv, the shortest form of %g). */
-    private static final int MOST_DIGITS = 6;
+    private static final int MAX_DIGITS = 6;
 
     private static final int LEAST_EXPONENT = -4;
 
@@ -16,13 +16,13 @@ final class GoNumber {
             out.append(Double.isNaN(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf");
             return;
         }
-        if (value == Math.rint(value) && Math.abs(value) < Math.pow(10, MOST_DIGITS)) {
+        if (value == Math.rint(value) && Math.abs(value) < Math.pow(10, MAX_DIGITS)) {
             out.append((long) value);
             return;
         }
         BigDecimal number = exactly(value).stripTrailingZeros();
         int exponent = number.precision() - number.scale() - 1;
-        if (exponent >= LEAST_EXPONENT && exponent < MOST_DIGITS) {
+        if (exponent >= LEAST_EXPONENT && exponent < MAX_DIGITS) {
             out.append(number.toPlainString());
             return;
         }
@@ -37,7 +37,7 @@ final class GoNumber {
 
     /** Returns the shortest decimal that round-trips. Double.toString is not always shortest for integers. */
     private static BigDecimal exactly(double value) {
-        boolean whole = value == Math.rint(value) && Math.abs(value) < 1L << 53;
-        return whole ? BigDecimal.valueOf((long) value) : new BigDecimal(Double.toString(value));
+        boolean integral = value == Math.rint(value) && Math.abs(value) < 1L << 53;
+        return integral ? BigDecimal.valueOf((long) value) : new BigDecimal(Double.toString(value));
     }
 }

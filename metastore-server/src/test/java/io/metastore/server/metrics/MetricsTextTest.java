@@ -134,12 +134,12 @@ class MetricsTextTest {
     /** Startup must not wait for these metrics. */
     @Test
     void expensiveMetricsAreSetUpAtTheFirstScrape() {
-        List<String> looks = new ArrayList<>();
+        List<String> calls = new ArrayList<>();
         metrics.whenAsked(() -> {
-            looks.add("a look");
-            metrics.gauge("found", "Found late.", looks::size);
+            calls.add("a look");
+            metrics.gauge("found", "Found late.", calls::size);
         });
-        assertThat(looks).isEmpty();
+        assertThat(calls).isEmpty();
 
         assertThat(metrics.text()).endsWith("\nfound 1\n");
         assertThat(metrics.text()).endsWith("\nfound 1\n");
@@ -149,8 +149,9 @@ class MetricsTextTest {
     void versionsOfClientsAreCountedUpToABound() {
         ClientVersions versions = new ClientVersions(metrics);
         versions.unknown().count(true);
-        for (String said : List.of("3.7", "3.7", "3.6")) {
-            versions.of(said.getBytes(java.nio.charset.StandardCharsets.UTF_8)).count(false);
+        for (String version : List.of("3.7", "3.7", "3.6")) {
+            versions.of(version.getBytes(java.nio.charset.StandardCharsets.UTF_8))
+                    .count(false);
         }
         for (int i = 0; i < 1000; i++) {
             versions.of(Integer.toString(i).getBytes(java.nio.charset.StandardCharsets.UTF_8))

@@ -1,13 +1,10 @@
 package io.metastore.server.grpc.admin;
 
-import picocli.CommandLine;
-import picocli.CommandLine.ParseResult;
-import picocli.CommandLine.Model.CommandSpec;
-import io.metastore.server.config.ConnectionOptions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.server.backup.SnapshotCommand;
+import io.metastore.server.config.ConnectionOptions;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.diagnostics.stats.StatsCommand;
@@ -29,6 +26,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
 
 /** Connection flags and ETCDCTL_ variables of the subcommands, against a member with mutual TLS and auth. */
 @Timeout(60)
@@ -146,9 +146,11 @@ class CommandConnectionTest {
         PrintStream err = new PrintStream(output, true, UTF_8);
 
         environment.remove("ETCDCTL_ENDPOINTS");
-        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err)).isEmpty();
+        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err))
+                .isEmpty();
         environment.put("ETCDCTL_ENDPOINTS", endpoint + "," + endpoint);
-        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err)).isEmpty();
+        assertThat(ConnectionOptions.variablesForOneMember(noFlags, environment, err))
+                .isEmpty();
         assertThat(output.toString(UTF_8)).startsWith("Warning: ").contains("using 127.0.0.1:2379");
     }
 

@@ -1,0 +1,170 @@
+# Prometheus alert rules. Scrape each cluster as one job whose name contains "metastore".
+groups:
+  - name: metastore-availability
+    rules:
+      - alert: MetaStoreMemberDown
+        expr: up{job=~".*metastore.*"} == 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus cannot scrape the member.
+
+      - alert: MetaStoreClusterDown
+        expr: max by (job) (up{job=~".*metastore.*"}) == 0 or absent(up{job=~".*metastore.*"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Prometheus cannot scrape any member.
+
+      - alert: MetaStoreNoLeader
+        expr: etcd_server_has_leader{job=~".*metastore.*"} == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The member has no leader. Check its peers and the network.
+
+      - alert: MetaStoreFrequentElections
+        expr: increase(etcd_server_leader_changes_seen_total{job=~".*metastore.*"}[15m]) > 4
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The leader keeps changing. Check the disks, network and CPU.
+
+      - alert: MetaStoreAlarm
+        expr: max by (job, instance, alarm_type) (etcd_debugging_server_alarms{job=~".*metastore.*"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: An alarm blocks writes. Run etcdctl alarm list.
+
+  - name: metastore-requests
+    rules:
+      - alert: MetaStoreHighErrorRate
+        expr: |
+          sum by (job, instance) (rate(grpc_server_handled_total{job=~".*metastore.*", grpc_type="unary",
+            grpc_code=~"Unknown|Internal|Unavailable|DataLoss|DeadlineExceeded|ResourceExhausted"}[5m]))
+          / sum by (job, instance) (rate(grpc_server_handled_total{job=~".*metastore.*", grpc_type="unary"}[5m])) > 0.001
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: More than 0.1% of requests fail with a server error.
+
+      - alert: MetaStoreSlowRequests
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, type, le) (
+            rate(etcd_server_request_duration_seconds_bucket{job=~".*metastore.*",
+              type=~"Range|ReadonlyTxn|Put|DeleteRange|Txn"}[5m]))) > 0.15
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The P99 latency of key-value requests exceeds 150 ms.
+
+      - alert: MetaStoreLowThroughput
+        expr: |
+          sum by (job, instance) (rate(etcd_server_request_duration_seconds_count{job=~".*metastore.*"}[5m])) < 1000
+          # The rate of the summed durations is the mean number of requests in flight.
+          and sum by (job, instance) (rate(etcd_server_request_duration_seconds_sum{job=~".*metastore.*"}[5m])) > 50
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The member completes under 1,000 requests per second although more than 50 are waiting.
+
+      - alert: MetaStoreSlowWatchDelivery
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (
+            rate(metastore_watch_delivery_duration_seconds_bucket{job=~".*metastore.*"}[5m]))) > 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The P99 delay of watch events exceeds 1 s. Look for slow clients.
+
+  - name: metastore-storage
+    rules:
+      - alert: MetaStoreSlowFsync
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (
+            rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*metastore.*"}[5m]))) > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The P99 fsync latency of the Raft log exceeds 500 ms.
+
+      - alert: MetaStoreQuotaNearlyFull
+        expr: etcd_mvcc_db_total_size_in_bytes{job=~".*metastore.*"} / (etcd_server_quota_backend_bytes > 0) > 0.9
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: The database exceeds 90% of its quota. Compact and defragment, or raise the quota.
+
+      - alert: MetaStoreWriteStalls
+        expr: |
+          rate(metastore_rocksdb_write_stall_seconds_total{job=~".*metastore.*"}[5m]) > 0.05
+          # The counter advances only after a stall.
+          or metastore_rocksdb_write_stalled{job=~".*metastore.*"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: RocksDB stalls writes. Check the disk and the compaction rate limit.
+
+      - alert: MetaStoreBackupStale
+        expr: metastore_backup_age_seconds{job=~".*metastore.*"} > 60
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The continuous backup is more than a minute behind. Check the log of the member.
+
+      - alert: MetaStoreAuditLinesLost
+        expr: increase(metastore_audit_lost_total{job=~".*metastore.*"}[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The audit log dropped lines. Check its disk.
+
+  - name: metastore-resources
+    rules:
+      - alert: MetaStoreHeapNearlyFull
+        expr: min_over_time(metastore_heap_used_bytes{job=~".*metastore.*"}[10m]) / metastore_heap_max_bytes > 0.9
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: The heap stays above 90% of its limit. Raise the memory budget.
+
+      - alert: MetaStoreMemoryGrowing
+        expr: |
+          predict_linear(min_over_time(metastore_heap_used_bytes{job=~".*metastore.*"}[10m])[1h:5m], 4 * 3600)
+            > metastore_heap_max_bytes
+          and min_over_time(metastore_heap_used_bytes[10m]) > metastore_heap_max_bytes / 2
+        for: 60m
+        labels:
+          severity: warning
+        annotations:
+          summary: At its current growth, the heap will be full within four hours.
+
+      - alert: MetaStoreMemoryRefusals
+        expr: rate(metastore_client_memory_refusals_total{job=~".*metastore.*"}[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The member keeps refusing clients for lack of memory. Raise the memory budget.
+
+      - alert: MetaStoreFileDescriptorsLow
+        expr: process_open_fds{job=~".*metastore.*"} / process_max_fds > 0.8
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The member uses more than 80% of its file descriptors.

@@ -1,0 +1,338 @@
+# Unit tests for promtool. Each alert must fire for the instance "bad" and not for "good".
+rule_files:
+  - ../../main/dist/monitoring/alerts.yml
+tests:
+  - name: MemberDown
+    interval: 1m
+    input_series:
+      - series: up{job="metastore", instance="bad"}
+        values: 0x40
+      - series: up{job="metastore", instance="good"}
+        values: 1x18 0 0 1
+    alert_rule_test:
+      - alertname: MetaStoreMemberDown
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: Prometheus cannot scrape the member.
+
+  - name: ClusterDown
+    interval: 1m
+    input_series:
+      - series: up{job="metastore", instance="bad"}
+        values: 0x20
+      - series: up{job="metastore", instance="good"}
+        values: 1x10 0x9
+    alert_rule_test:
+      - alertname: MetaStoreClusterDown
+        eval_time: 10m
+        exp_alerts: []
+      - alertname: MetaStoreClusterDown
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore}
+            exp_annotations:
+              summary: Prometheus cannot scrape any member.
+      - alertname: MetaStoreClusterDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Prometheus cannot scrape any member.
+
+  - name: NoLeader
+    interval: 1m
+    input_series:
+      - series: etcd_server_has_leader{job="metastore", instance="bad"}
+        values: 0x40
+      - series: etcd_server_has_leader{job="metastore", instance="good"}
+        values: 1x19 0
+    alert_rule_test:
+      - alertname: MetaStoreNoLeader
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The member has no leader. Check its peers and the network.
+
+  - name: FrequentElections
+    interval: 1m
+    input_series:
+      - series: etcd_server_leader_changes_seen_total{job="metastore", instance="bad"}
+        values: 0+1x40
+      - series: etcd_server_leader_changes_seen_total{job="metastore", instance="good"}
+        values: 5x10 6 1 2x20
+    alert_rule_test:
+      - alertname: MetaStoreFrequentElections
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The leader keeps changing. Check the disks, network and CPU.
+
+  - name: Alarm
+    interval: 1m
+    input_series:
+      - series: etcd_debugging_server_alarms{job="metastore", instance="bad", alarm_type="NOSPACE"}
+        values: 1x40
+      - series: etcd_debugging_server_alarms{job="metastore", instance="good", alarm_type="NOSPACE"}
+        values: 1x10 0x20
+    alert_rule_test:
+      - alertname: MetaStoreAlarm
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore, instance: bad, alarm_type: NOSPACE}
+            exp_annotations:
+              summary: An alarm blocks writes. Run etcdctl alarm list.
+
+  - name: HighErrorRate
+    interval: 1m
+    input_series:
+      - series: grpc_server_handled_total{job="metastore", instance="bad", grpc_type="unary", grpc_code="OK"}
+        values: 0+10000x40
+      - series: grpc_server_handled_total{job="metastore", instance="bad", grpc_type="unary", grpc_code="Unavailable"}
+        values: 0+12x40
+      - series: grpc_server_handled_total{job="metastore", instance="good", grpc_type="unary", grpc_code="OK"}
+        values: 0+10000x40
+      - series: grpc_server_handled_total{job="metastore", instance="good", grpc_type="unary", grpc_code="Unavailable"}
+        values: 0+9x40
+      - series: grpc_server_handled_total{job="metastore", instance="good", grpc_type="unary", grpc_code="NotFound"}
+        values: 0+500x40
+      - series: grpc_server_handled_total{job="metastore", instance="good", grpc_type="bidi_stream", grpc_code="Unavailable"}
+        values: 0+500x40
+    alert_rule_test:
+      - alertname: MetaStoreHighErrorRate
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: More than 0.1% of requests fail with a server error.
+
+  - name: SlowRequests
+    interval: 1m
+    input_series:
+      - series: etcd_server_request_duration_seconds_bucket{job="metastore", instance="bad", type="Put", le="0.128"}
+        values: 0+900x40
+      - series: etcd_server_request_duration_seconds_bucket{job="metastore", instance="bad", type="Put", le="0.256"}
+        values: 0+1000x40
+      - series: etcd_server_request_duration_seconds_bucket{job="metastore", instance="bad", type="Put", le="+Inf"}
+        values: 0+1000x40
+      - series: etcd_server_request_duration_seconds_bucket{job="metastore", instance="good", type="Put", le="0.128"}
+        values: 0+995x40
+      - series: etcd_server_request_duration_seconds_bucket{job="metastore", instance="good", type="Put", le="0.256"}
+        values: 0+1000x40
+      - series: etcd_server_request_duration_seconds_bucket{job="metastore", instance="good", type="Put", le="+Inf"}
+        values: 0+1000x40
+    alert_rule_test:
+      - alertname: MetaStoreSlowRequests
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad, type: Put}
+            exp_annotations:
+              summary: The P99 latency of key-value requests exceeds 150 ms.
+
+  - name: LowThroughput
+    interval: 1m
+    input_series:
+      - series: etcd_server_request_duration_seconds_count{job="metastore", instance="bad"}
+        values: 0+54000x40
+      - series: etcd_server_request_duration_seconds_sum{job="metastore", instance="bad"}
+        values: 0+3600x40
+      - series: etcd_server_request_duration_seconds_count{job="metastore", instance="good"}
+        values: 0+600x40
+      - series: etcd_server_request_duration_seconds_sum{job="metastore", instance="good"}
+        values: 0+6x40
+    alert_rule_test:
+      - alertname: MetaStoreLowThroughput
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The member completes under 1,000 requests per second although more than 50 are waiting.
+
+  - name: SlowWatchDelivery
+    interval: 1m
+    input_series:
+      - series: metastore_watch_delivery_duration_seconds_bucket{job="metastore", instance="bad", le="0.8192"}
+        values: 0+900x40
+      - series: metastore_watch_delivery_duration_seconds_bucket{job="metastore", instance="bad", le="1.6384"}
+        values: 0+1000x40
+      - series: metastore_watch_delivery_duration_seconds_bucket{job="metastore", instance="bad", le="+Inf"}
+        values: 0+1000x40
+      - series: metastore_watch_delivery_duration_seconds_bucket{job="metastore", instance="good", le="0.8192"}
+        values: 0+995x40
+      - series: metastore_watch_delivery_duration_seconds_bucket{job="metastore", instance="good", le="1.6384"}
+        values: 0+1000x40
+      - series: metastore_watch_delivery_duration_seconds_bucket{job="metastore", instance="good", le="+Inf"}
+        values: 0+1000x40
+    alert_rule_test:
+      - alertname: MetaStoreSlowWatchDelivery
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The P99 delay of watch events exceeds 1 s. Look for slow clients.
+
+  - name: SlowFsync
+    interval: 1m
+    input_series:
+      - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="metastore", instance="bad", le="0.256"}
+        values: 0+900x40
+      - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="metastore", instance="bad", le="1.024"}
+        values: 0+1000x40
+      - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="metastore", instance="bad", le="+Inf"}
+        values: 0+1000x40
+      - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="metastore", instance="good", le="0.256"}
+        values: 0+995x40
+      - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="metastore", instance="good", le="1.024"}
+        values: 0+1000x40
+      - series: etcd_disk_wal_fsync_duration_seconds_bucket{job="metastore", instance="good", le="+Inf"}
+        values: 0+1000x40
+    alert_rule_test:
+      - alertname: MetaStoreSlowFsync
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The P99 fsync latency of the Raft log exceeds 500 ms.
+
+  - name: QuotaNearlyFull
+    interval: 1m
+    input_series:
+      - series: etcd_mvcc_db_total_size_in_bytes{job="metastore", instance="bad"}
+        values: 91x40
+      - series: etcd_server_quota_backend_bytes{job="metastore", instance="bad"}
+        values: 100x40
+      - series: etcd_mvcc_db_total_size_in_bytes{job="metastore", instance="good"}
+        values: 89x40
+      - series: etcd_server_quota_backend_bytes{job="metastore", instance="good"}
+        values: 100x40
+    alert_rule_test:
+      - alertname: MetaStoreQuotaNearlyFull
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The database exceeds 90% of its quota. Compact and defragment, or raise the quota.
+
+  - name: WriteStalls
+    interval: 1m
+    input_series:
+      - series: metastore_rocksdb_write_stall_seconds_total{job="metastore", instance="bad"}
+        values: 0+6x10 60x30
+      - series: metastore_rocksdb_write_stalled{job="metastore", instance="bad"}
+        values: 0x10 1x30
+      - series: metastore_rocksdb_write_stall_seconds_total{job="metastore", instance="good"}
+        values: 0+2x40
+      - series: metastore_rocksdb_write_stalled{job="metastore", instance="good"}
+        values: 0x19 1
+    alert_rule_test:
+      - alertname: MetaStoreWriteStalls
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: RocksDB stalls writes. Check the disk and the compaction rate limit.
+
+  - name: BackupStale
+    interval: 1m
+    input_series:
+      - series: metastore_backup_age_seconds{job="metastore", instance="bad"}
+        values: 5+60x40
+      - series: metastore_backup_age_seconds{job="metastore", instance="good"}
+        values: 5x40
+    alert_rule_test:
+      - alertname: MetaStoreBackupStale
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The continuous backup is more than a minute behind. Check the log of the member.
+
+  - name: AuditLinesLost
+    interval: 1m
+    input_series:
+      - series: metastore_audit_lost_total{job="metastore", instance="bad"}
+        values: 0x10 3x30
+      - series: metastore_audit_lost_total{job="metastore", instance="good"}
+        values: 3x40
+    alert_rule_test:
+      - alertname: MetaStoreAuditLinesLost
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The audit log dropped lines. Check its disk.
+
+  - name: HeapNearlyFull
+    interval: 1m
+    input_series:
+      - series: metastore_heap_used_bytes{job="metastore", instance="bad"}
+        values: 92x40
+      - series: metastore_heap_max_bytes{job="metastore", instance="bad"}
+        values: 100x40
+      - series: metastore_heap_used_bytes{job="metastore", instance="good"}
+        values: 95x7 30 95x7 30 95x7
+      - series: metastore_heap_max_bytes{job="metastore", instance="good"}
+        values: 100x40
+    alert_rule_test:
+      - alertname: MetaStoreHeapNearlyFull
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The heap stays above 90% of its limit. Raise the memory budget.
+
+  - name: MemoryGrowing
+    interval: 1m
+    input_series:
+      - series: metastore_heap_used_bytes{job="metastore", instance="bad"}
+        values: 500+2x120
+      - series: metastore_heap_max_bytes{job="metastore", instance="bad"}
+        values: 1000x120
+      - series: metastore_heap_used_bytes{job="metastore", instance="good"}
+        values: 300+10x30 600x90
+      - series: metastore_heap_max_bytes{job="metastore", instance="good"}
+        values: 1000x120
+    alert_rule_test:
+      - alertname: MetaStoreMemoryGrowing
+        eval_time: 120m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: At its current growth, the heap will be full within four hours.
+
+  - name: MemoryRefusals
+    interval: 1m
+    input_series:
+      - series: metastore_client_memory_refusals_total{job="metastore", instance="bad"}
+        values: 0+1x40
+      - series: metastore_client_memory_refusals_total{job="metastore", instance="good"}
+        values: 0x15 9x20
+    alert_rule_test:
+      - alertname: MetaStoreMemoryRefusals
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The member keeps refusing clients for lack of memory. Raise the memory budget.
+
+  - name: FileDescriptorsLow
+    interval: 1m
+    input_series:
+      - series: process_open_fds{job="metastore", instance="bad"}
+        values: 81x40
+      - series: process_max_fds{job="metastore", instance="bad"}
+        values: 100x40
+      - series: process_open_fds{job="metastore", instance="good"}
+        values: 79x40
+      - series: process_max_fds{job="metastore", instance="good"}
+        values: 100x40
+    alert_rule_test:
+      - alertname: MetaStoreFileDescriptorsLow
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore, instance: bad}
+            exp_annotations:
+              summary: The member uses more than 80% of its file descriptors.

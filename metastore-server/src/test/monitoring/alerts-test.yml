@@ -336,3 +336,80 @@ tests:
           - exp_labels: {severity: warning, job: metastore, instance: bad}
             exp_annotations:
               summary: The member uses more than 80% of its file descriptors.
+
+  # Standby alerts are per cluster.
+  - name: StandbyDisconnected
+    interval: 1m
+    input_series:
+      - series: metastore_standby_connected{job="metastore-bad"}
+        values: 0x40
+      - series: metastore_standby_active{job="metastore-bad"}
+        values: 1x40
+      - series: metastore_standby_connected{job="metastore-good"}
+        values: 0x40
+      - series: metastore_standby_active{job="metastore-good"}
+        values: 0x40
+    alert_rule_test:
+      - alertname: MetaStoreStandbyDisconnected
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore-bad}
+            exp_annotations:
+              summary: The standby is not following its source. Run metastore standby status.
+
+  - name: StandbyLagging
+    interval: 1m
+    input_series:
+      - series: metastore_standby_lag_seconds{job="metastore-bad"}
+        values: 31x40
+      - series: metastore_standby_active{job="metastore-bad"}
+        values: 1x40
+      - series: metastore_standby_lag_seconds{job="metastore-good"}
+        values: 29x40
+      - series: metastore_standby_active{job="metastore-good"}
+        values: 1x40
+    alert_rule_test:
+      - alertname: MetaStoreStandbyLagging
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore-bad}
+            exp_annotations:
+              summary: The standby is more than 30 s behind its source.
+
+  - name: StandbyMismatch
+    interval: 1m
+    input_series:
+      - series: metastore_standby_mismatch{job="metastore-bad"}
+        values: 1x40
+      - series: metastore_standby_active{job="metastore-bad"}
+        values: 1x40
+      - series: metastore_standby_mismatch{job="metastore-good"}
+        values: 0x40
+      - series: metastore_standby_active{job="metastore-good"}
+        values: 1x40
+    alert_rule_test:
+      - alertname: MetaStoreStandbyMismatch
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: metastore-bad}
+            exp_annotations:
+              summary: The data of the standby differs from its source. Do not promote it.
+
+  - name: StandbyUnverified
+    interval: 1m
+    input_series:
+      - series: metastore_standby_verified_timestamp_seconds{job="metastore-bad"}
+        values: 0x45
+      - series: metastore_standby_active{job="metastore-bad"}
+        values: 1x45
+      - series: metastore_standby_verified_timestamp_seconds{job="metastore-good"}
+        values: 0+60x45
+      - series: metastore_standby_active{job="metastore-good"}
+        values: 1x45
+    alert_rule_test:
+      - alertname: MetaStoreStandbyUnverified
+        eval_time: 45m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: metastore-bad}
+            exp_annotations:
+              summary: No hash of the standby has matched its source for 30 minutes.

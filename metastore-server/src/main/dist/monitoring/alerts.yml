@@ -168,3 +168,44 @@ groups:
           severity: warning
         annotations:
           summary: The member uses more than 80% of its file descriptors.
+
+  - name: metastore-standby
+    rules:
+      - alert: MetaStoreStandbyDisconnected
+        expr: |
+          max by (job) (metastore_standby_connected{job=~".*metastore.*"}) == 0
+          and max by (job) (metastore_standby_active) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The standby is not following its source. Run metastore standby status.
+
+      - alert: MetaStoreStandbyLagging
+        expr: |
+          max by (job) (metastore_standby_lag_seconds{job=~".*metastore.*"}) > 30
+          and max by (job) (metastore_standby_active) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The standby is more than 30 s behind its source.
+
+      - alert: MetaStoreStandbyMismatch
+        expr: |
+          max by (job) (metastore_standby_mismatch{job=~".*metastore.*"}) == 1
+          and max by (job) (metastore_standby_active) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The data of the standby differs from its source. Do not promote it.
+
+      - alert: MetaStoreStandbyUnverified
+        expr: |
+          time() - max by (job) (metastore_standby_verified_timestamp_seconds{job=~".*metastore.*"}) > 1800
+          and max by (job) (metastore_standby_active) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: No hash of the standby has matched its source for 30 minutes.

@@ -1,6 +1,7 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.Listener.Traffic;
+import io.metastore.server.config.value.Urls;
 import io.metastore.server.tls.CipherSuites;
 import io.metastore.server.tls.SelfSigned;
 import io.metastore.server.tls.TlsConfig;

@@ -1,6 +1,7 @@
 package io.metastore.server.config;
 
 import io.metastore.server.config.value.UrlEquivalence;
+import io.metastore.server.config.value.Urls;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,5 +1,6 @@
 package io.metastore.server.config;
 
+import io.metastore.server.config.value.Urls;
 import java.net.SocketAddress;
 import java.net.URI;
 import java.util.LinkedHashMap;

@@ -2,6 +2,7 @@ package io.metastore.server.config;
 
 import io.metastore.server.auth.AuthConfig;
 import io.metastore.server.config.value.GoDuration;
+import io.metastore.server.config.value.Urls;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,5 @@
-package io.metastore.server.config;
+package io.metastore.server.config.value;
 
-import io.metastore.server.config.value.HostPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -16,18 +15,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Checks the URL lists of the flags as etcd does (etcd: client/pkg/types/urls.go, server/embed/config.go). */
-final class Urls {
+public final class Urls {
     private static final Pattern IP = Pattern.compile("[0-9.]+|\\[?[0-9a-fA-F:.]+\\]?");
 
     private Urls() {}
 
     /** Parses comma-separated peer URLs and adds errors to {@code problems}. */
-    static List<URI> parse(String flag, String list, List<String> problems) {
+    public static List<URI> parse(String flag, String list, List<String> problems) {
         return parse(flag, list, false, problems);
     }
 
     /** Parses comma-separated client URLs, which may include Unix sockets. */
-    static List<URI> parseForClients(String flag, String list, List<String> problems) {
+    public static List<URI> parseForClients(String flag, String list, List<String> problems) {
         return parse(flag, list, true, problems);
     }
 
@@ -45,7 +44,7 @@ final class Urls {
     }
 
     /** Returns the first error in a possibly empty list of client or peer URLs. */
-    static Optional<String> problemWith(String list) {
+    public static Optional<String> problemWith(String list) {
         return list.isEmpty()
                 ? Optional.empty()
                 : Stream.of(list.split(",", -1))
@@ -81,7 +80,7 @@ final class Urls {
     }
 
     /** Sorts and deduplicates URLs, as members publish them. */
-    static List<URI> sorted(List<URI> urls) {
+    public static List<URI> sorted(List<URI> urls) {
         return urls.stream()
                 .distinct()
                 .sorted(Comparator.comparing(URI::toString))
@@ -89,7 +88,7 @@ final class Urls {
     }
 
     /** Listeners bind to an address, not to a name that might resolve to anything. */
-    static void requireBindable(String flag, List<URI> urls, List<String> problems) {
+    public static void requireBindable(String flag, List<URI> urls, List<String> problems) {
         for (URI url : urls) {
             String host = HostPort.of(url).map(HostPort::host).orElse("");
             if (!isFile(url) && !host.equals("localhost") && !IP.matcher(host).matches()) {
@@ -99,7 +98,7 @@ final class Urls {
     }
 
     /** Returns whether the URL is a Unix domain socket. */
-    static boolean isFile(URI url) {
+    public static boolean isFile(URI url) {
         return "unix".equals(url.getScheme()) || "unixs".equals(url.getScheme());
     }
 
@@ -110,7 +109,7 @@ final class Urls {
     }
 
     /** The addresses to bind for a URL: both loopback families for {@code localhost}. */
-    static List<SocketAddress> addresses(URI url) {
+    public static List<SocketAddress> addresses(URI url) {
         if (isFile(url)) {
             return List.of(UnixDomainSocketAddress.of(file(url)));
         }

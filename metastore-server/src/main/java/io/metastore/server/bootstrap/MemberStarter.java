@@ -24,6 +24,7 @@ import io.metastore.server.data.DataDirectory;
 import io.metastore.server.data.Identity;
 import io.metastore.server.data.SpaceGuard;
 import io.metastore.server.data.StartException;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSizer;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.memory.MemoryBudget;
@@ -178,7 +179,7 @@ final class MemberStarter {
                 threads,
                 instrumentation.metrics(),
                 closer);
-        Standby standby = createStandby(cluster, replica, heap);
+        Standby standby = createStandby(replica, background.limits(), heap);
         ClientServerFactory.Prepared front = new ClientServerFactory(
                         config, replica, callers, background, threads, instrumentation, closer)
                 .prepare(listeners, cluster.identity().clusterId(), storage.hub(), storage.expiry(), standby);
@@ -291,10 +292,10 @@ final class MemberStarter {
         return replica;
     }
 
-    private Standby createStandby(Cluster cluster, Replica replica, HeapSpaceGuard heap) {
+    private Standby createStandby(Replica replica, ClusterLimits limits, HeapSpaceGuard heap) {
         Standby.Threads own = new Standby.Threads(
                 threads.factory("standby"), threads.pool("promote", 1, PROMOTION_QUEUE), threads.replies());
-        return closer.register(new Standby(config, replica, cluster.identity().clusterId(), heap, own));
+        return closer.register(new Standby(config, replica, limits, heap, own));
     }
 
     private ContinuousBackup startBackup(

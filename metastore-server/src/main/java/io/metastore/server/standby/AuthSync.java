@@ -127,7 +127,16 @@ final class AuthSync {
     }
 
     void copy(EtcdSnapshotReader snapshot) throws IOException {
-        EtcdSnapshotReader.Auth auth = snapshot.auth();
+        replace(snapshot.auth());
+    }
+
+    /** Enables auth with the users copied so far. */
+    void enable() {
+        AuthState state = local.state();
+        replace(new EtcdSnapshotReader.Auth(true, state.revision(), state.users(), state.roles()));
+    }
+
+    private void replace(EtcdSnapshotReader.Auth auth) {
         List<SourceAuth> items = new ArrayList<>();
         auth.users()
                 .values()

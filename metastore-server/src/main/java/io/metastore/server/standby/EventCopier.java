@@ -20,6 +20,7 @@ final class EventCopier {
     private final Source source;
     private final RecordWriter writer;
     private final Lag lag;
+    private final LeaseSync leases;
     private final Runnable onConfirmed;
     private final long localRevision;
 
@@ -30,11 +31,12 @@ final class EventCopier {
     private long sub;
 
     /** @param onConfirmed runs once the source is known to continue the local history */
-    EventCopier(MvccStore store, Source source, RecordWriter writer, Lag lag, Runnable onConfirmed) {
+    EventCopier(MvccStore store, Source source, RecordWriter writer, Lag lag, LeaseSync leases, Runnable onConfirmed) {
         this.store = store;
         this.source = source;
         this.writer = writer;
         this.lag = lag;
+        this.leases = leases;
         this.onConfirmed = onConfirmed;
         localRevision = store.currentRevision();
         revision = localRevision;
@@ -114,6 +116,7 @@ final class EventCopier {
                         ? RecordWriter.delete(revision, sub, change.getKey(), 0)
                         : RecordWriter.put(revision, sub, change));
         sub++;
+        leases.onEvent(change.getLease());
     }
 
     /** Skips local records that the source's compaction may have removed. */

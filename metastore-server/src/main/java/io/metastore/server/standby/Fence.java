@@ -18,7 +18,7 @@ import java.util.Set;
 /**
  * Stops the source's writes with a CORRUPT alarm, which also stops lease expiry and survives restarts. Not thread-safe.
  *
- * <p>The alarm's member ID is the standby's cluster ID with random low bits. A repeated promotion therefore recognizes an
+ * <p>The alarm's member ID is the standby's ID with random low bits. A repeated promotion therefore recognizes an
  * earlier fence, but a deposed leader cannot lift a later one.
  */
 final class Fence {
@@ -29,12 +29,19 @@ final class Fence {
     /** The alarms of this and earlier attempts that may be active. */
     private final Set<Long> raised = new HashSet<>();
 
-    Fence(long standbyClusterId) {
-        id = (standbyClusterId >>> ATTEMPT_BITS << ATTEMPT_BITS) | new SecureRandom().nextInt(1 << ATTEMPT_BITS);
+    private boolean unacknowledged;
+
+    Fence(long standbyId) {
+        id = (standbyId >>> ATTEMPT_BITS << ATTEMPT_BITS) | new SecureRandom().nextInt(1 << ATTEMPT_BITS);
     }
 
     boolean mayBeRaised() {
         return !raised.isEmpty();
+    }
+
+    /** Whether a request to raise the alarm got no response, and may still take effect. */
+    boolean isUnacknowledged() {
+        return unacknowledged;
     }
 
     /** Adopts the fences of earlier attempts, and returns the other alarms. */
@@ -50,26 +57,30 @@ final class Fence {
         return others;
     }
 
-    /** Another CORRUPT alarm is real, or another standby's fence. In etcd 3.4 and 3.5, raising or clearing NOSPACE lifts a fence. */
-    void requireNoOtherAlarm(Source source) {
-        List<AlarmMember> others = inspect(source);
-        if (!others.isEmpty()) {
-            throw new StandbyException(
-                    "the source has a %s alarm for member %s: resolve it, or stop the writers and promote without --fence"
-                            .formatted(
-                                    others.get(0).getAlarm(),
-                                    Long.toHexString(others.get(0).getMemberID())));
+    /** @param fences whether the promotion relies on the fence, which in etcd 3.4 and 3.5 a change of NOSPACE lifts */
+    void requireNoOtherAlarm(Source source, boolean fences) {
+        for (AlarmMember alarm : inspect(source)) {
+            String found = "the source has a " + alarm.getAlarm() + " alarm for member "
+                    + Long.toHexString(alarm.getMemberID());
+            if (alarm.getAlarm() == AlarmType.CORRUPT) {
+                throw new StandbyException(found + ": it is corrupt, or another standby has taken over");
+            }
+            if (fences) {
+                throw new StandbyException(found + ": resolve it, or stop the writers and promote without --fence");
+            }
         }
     }
 
     void raise(Source source) {
         raised.add(id);
+        unacknowledged = true;
         change(source, AlarmAction.ACTIVATE, id);
+        unacknowledged = false;
     }
 
     /** Proves that the source rejects writes, with one that cannot have an effect: no lease has the ID 0. */
     void requireEffective(Source source) {
-        requireNoOtherAlarm(source);
+        requireNoOtherAlarm(source, true);
         try {
             source.call(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.getDefaultInstance());
         } catch (CallException refusal) {
@@ -81,7 +92,7 @@ final class Fence {
             }
         }
         throw new StandbyException(
-                "the source accepts writes despite the fence: stop the writers and promote without --fence");
+                "the source accepts writes despite the fence: disarm it, stop the writers and promote without --fence");
     }
 
     void lift(Source source) {

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 
@@ -33,12 +35,47 @@ final class LeaseSync {
     private final StepLog log;
     private final ReentrantLock lock = new ReentrantLock(true);
 
-    LeaseSync(Lessor local, StepLog log) {
+    private final LocalSpace space;
+
+    /** Leases that recent events name. */
+    private final Set<Long> named = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean queriesKnown;
+
+    LeaseSync(Lessor local, StepLog log, LocalSpace space) {
         this.local = local;
         this.log = log;
+        this.space = space;
+    }
+
+    /** Notes the lease of an event, so that its TTL is copied before the next poll. */
+    void onEvent(long lease) {
+        if (lease != Lease.NONE
+                && named.size() < LEASES_PER_STEP
+                && (queriesKnown || local.find(lease).isEmpty())) {
+            named.add(lease);
+        }
+    }
+
+    /** Makes {@link #onEvent} also cover IDs that may have been granted again. */
+    void queryKnownLeases(boolean enabled) {
+        queriesKnown = enabled;
+    }
+
+    void queryNamed(Source source) {
+        source.scope().locked(lock, () -> {
+            for (List<Long> ids : Lists.partition(List.copyOf(named), CONCURRENT_QUERIES)) {
+                ids.forEach(named::remove);
+                query(source, ids);
+            }
+        });
     }
 
     void copy(EtcdSnapshotReader snapshot) throws IOException {
+        LongAdder count = new LongAdder();
+        snapshot.leases(lease -> count.increment());
+        space.requireLeases(count.sum());
+
         SourceLeases.Builder step = SourceLeases.newBuilder();
         snapshot.leases(lease -> {
             addIfChanged(step, lease.id(), lease.ttlSeconds());
@@ -52,6 +89,7 @@ final class LeaseSync {
     /** Adds new leases and removes revoked ones. */
     void poll(Source source) {
         source.scope().locked(lock, () -> reconcile(source));
+        queryNamed(source);
     }
 
     /** Queries every TTL, because a client may revoke an ID and grant it again between two polls. */
@@ -71,6 +109,7 @@ final class LeaseSync {
             throw new StandbyException(
                     "one endpoint reaches several members: list the members themselves in --standby-of");
         }
+        space.requireLeases(listed.getLeasesCount());
         List<Long> unknown = new ArrayList<>();
         for (LeaseStatus lease : listed.getLeasesList()) {
             absent.remove(lease.getID());

@@ -9,11 +9,14 @@ import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.internal.OwnerOnly;
+import io.metastore.storage.lease.Lessor;
+import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 
 /** Keeps the source's data from filling this member's disk or heap, and holds downloaded snapshots. Thread-safe. */
 final class LocalSpace {
@@ -21,6 +24,8 @@ final class LocalSpace {
     private static final int COPIES = 3;
 
     private final AlarmStore alarms;
+    private final Lessor leases;
+    private final LongSupplier maxLeases;
     private final Path dataDir;
     private final Path downloads;
     private final HeapSpaceGuard heap;
@@ -29,8 +34,10 @@ final class LocalSpace {
         void run(EtcdSnapshotReader snapshot) throws IOException;
     }
 
-    LocalSpace(AlarmStore alarms, Path dataDir, HeapSpaceGuard heap) {
-        this.alarms = alarms;
+    LocalSpace(StateMachine state, Path dataDir, HeapSpaceGuard heap, LongSupplier maxLeases) {
+        this.alarms = state.alarms();
+        this.leases = state.leases();
+        this.maxLeases = maxLeases;
         this.dataDir = dataDir;
         this.downloads = dataDir.resolve("member").resolve("standby");
         this.heap = heap;
@@ -48,7 +55,24 @@ final class LocalSpace {
         if (heap.level(COPIES * bytes) >= 1) {
             return Optional.of("the source's data does not fit the in-memory engine: raise --memory-budget");
         }
-        return bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty();
+        // Revoked leases stay until their keys are deleted, so a seed holds the old and the new ones.
+        return leaseShortage(leases.size() / 2)
+                .or(() -> bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty());
+    }
+
+    /** Throws unless every member's heap has space for this many leases. */
+    void requireLeases(long count) {
+        leaseShortage(count).ifPresent(reason -> {
+            throw new StandbyException(reason);
+        });
+    }
+
+    private Optional<String> leaseShortage(long count) {
+        long max = maxLeases.getAsLong();
+        return count > max
+                ? Optional.of("the smallest member has memory for " + max
+                        + " leases, and the source has more: raise --memory-budget")
+                : Optional.empty();
     }
 
     /** Downloads a snapshot, and deletes it after the task. */

@@ -1,14 +1,17 @@
 package io.metastore.server.standby;
 
+import com.google.common.collect.Iterables;
 import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.PromoteRequest;
 import io.metastore.api.standby.PromoteResponse;
+import io.metastore.internal.remote.CallException;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,18 +19,20 @@ import org.slf4j.LoggerFactory;
 /** Runs promotions on the leader and reports their results. Use it from one thread. */
 final class Promoter {
     private static final Logger LOG = LoggerFactory.getLogger(Promoter.class);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_LISTED_LEASES = 100;
 
     private final Replica replica;
     private final StateMachine state;
-    private final long clusterId;
+
     private final Lag lag;
     private final String undo;
 
     /** @param source the source's endpoints; empty if this member does not know them */
-    Promoter(Replica replica, long clusterId, Lag lag, String source) {
+    Promoter(Replica replica, Lag lag, String source) {
         this.replica = replica;
         this.state = replica.state();
-        this.clusterId = clusterId;
+
         this.lag = lag;
         this.undo = "etcdctl --endpoints=" + (source.isEmpty() ? "<source>" : source) + " alarm disarm";
     }
@@ -73,7 +78,7 @@ final class Promoter {
             throw new StandbyException(
                     "the leader runs without --standby-of; restart it with that flag, or use --force");
         }
-        return new Switchover(replica, loop, new Fence(clusterId), request.getFence(), undo).run(timeout);
+        return new Switchover(replica, loop, new Fence(state.standby().getId()), request.getFence(), undo).run(timeout);
     }
 
     private PromoteResponse force(PromoteRequest request, Scope scope, @Nullable SessionLoop loop) {
@@ -81,8 +86,11 @@ final class Promoter {
             throw new StandbyException("a forced promotion cannot fence the source");
         }
         PromoteResponse.Builder details = PromoteResponse.newBuilder();
-        if (loop != null && loop.following().isPresent()) {
-            details.addNotes("The source is still running.");
+        if (!request.getIgnoreSource()
+                && loop != null
+                && loop.following().filter(Promoter::responds).isPresent()) {
+            throw new StandbyException(
+                    "the source is running: use --fence, or add --ignore-source to get two writable clusters");
         }
         StandbyStep step = StandbyStep.newBuilder()
                 .setForcePromotion(request.getForceBump())
@@ -101,7 +109,26 @@ final class Promoter {
         if (lag.sourceRevision() > state.standby().getPromotedRevision()) {
             details.addNotes("The source had reached at least revision " + lag.sourceRevision() + ".");
         }
+        List<String> provisional = state.leases().all().stream()
+                .filter(lease -> lease.remainingSeconds() > 0)
+                .map(lease -> Long.toHexString(lease.id()))
+                .toList();
+        if (!provisional.isEmpty()) {
+            details.addNotes("The TTL of " + provisional.size() + " leases was not copied, and is now one hour: "
+                    + String.join(" ", Iterables.limit(provisional, MAX_LISTED_LEASES)));
+        }
         return details.build();
+    }
+
+    private static boolean responds(Session session) {
+        try {
+            session.source
+                    .in(session.source.scope().within(PROBE_TIMEOUT, "probing"))
+                    .current();
+            return true;
+        } catch (CallException | StandbyException lost) {
+            return false;
+        }
     }
 
     private PromoteResponse.Builder report() {
@@ -124,9 +151,16 @@ final class Promoter {
         if (now.getMismatchRevision() != 0) {
             response.addNotes("The data differed from the source's at revision " + now.getMismatchRevision() + ".");
         }
+        if (now.getFenced()
+                && now.getVerifiedRevision() < now.getPromotedRevision()
+                && now.getMismatchRevision() == 0) {
+            response.addNotes("Revision " + now.getPromotedRevision()
+                    + " is hashed in the background while the source runs; metastore standby status shows the result.");
+        }
         if (now.getFenced()) {
             return response.addNotes(
                             "Move all clients now and stop the source: it rejects writes, but still serves stale reads and renews leases.")
+                    .addNotes("A fenced etcd 3.4 or 3.5 also accepts auth changes without the root role.")
                     .addNotes("To undo the fence, before any client writes to this cluster: " + undo);
         }
         return response.addNotes("The source is not fenced. Make sure that no client uses it again.");

@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
 final class Session {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration FENCE_INTERVAL = Duration.ofSeconds(10);
+    private static final String KEYS_TASK = "copy keys";
+    private static final String AUTH_TASK = "copy users and roles";
 
     /** etcd sends AuthStatus through its Raft log. */
     private static final Duration AUTH_INTERVAL = Duration.ofSeconds(2);
@@ -50,6 +53,7 @@ final class Session {
     private final ReentrantLock periodicComparison = new ReentrantLock(true);
     private volatile boolean seeding;
     private volatile boolean following;
+    private volatile boolean promoting;
 
     Session(
             StateMachine state,
@@ -67,7 +71,7 @@ final class Session {
         this.space = space;
         this.threads = threads;
         this.verifyInterval = verifyInterval;
-        leases = new LeaseSync(state.leases(), log);
+        leases = new LeaseSync(state.leases(), log, space);
         auth = new AuthSync(state.auth(), log, space);
         verifier = new Verifier(state.store(), log);
     }
@@ -86,9 +90,14 @@ final class Session {
         return String.join("; ", problems.values());
     }
 
-    /** Runs work during which the source is not asked for a periodic hash. */
-    void withoutComparisons(Scope waiting, Runnable work) {
-        waiting.locked(periodicComparison, work);
+    /** Runs a promotion, during which the source is not asked for a periodic hash. */
+    void promote(Scope waiting, Runnable promotion) {
+        promoting = true;
+        try {
+            waiting.locked(periodicComparison, promotion);
+        } finally {
+            promoting = false;
+        }
     }
 
     /** Blocks until the session fails and its threads have exited, and returns the failure. */
@@ -117,11 +126,11 @@ final class Session {
                 throw StandbyException.diverged("it is at revision " + remote + ", and the standby at " + local);
             }
             lag.observe(remote);
-            RecordWriter writer = new RecordWriter(log, this::awaitSpace);
+            RecordWriter writer = new RecordWriter(log, this::awaitAdmission);
             if (seeds) {
                 seed(writer);
             }
-            new EventCopier(state.store(), source, writer, lag, this::startTasks).run(seeds);
+            new EventCopier(state.store(), source, writer, lag, leases, this::startTasks).run(seeds);
         } catch (StandbyException failure) {
             if (failure.kind() == StandbyException.Kind.DIVERGED) {
                 log.commit(StandbyStep.newBuilder().setStop(failure.reason()));
@@ -148,14 +157,28 @@ final class Session {
                 state.store().compactedRevision());
     }
 
-    private void awaitSpace(long bytes) {
-        for (Optional<String> shortage = space.shortage(bytes);
-                shortage.isPresent();
-                shortage = space.shortage(bytes)) {
-            report("copy keys", shortage.get());
+    private void awaitAdmission(long bytes) {
+        for (Optional<String> reason = obstacle(bytes); reason.isPresent(); reason = obstacle(bytes)) {
+            report(KEYS_TASK, reason.get());
             scope.sleep(POLL_INTERVAL);
         }
-        problems.remove("copy keys");
+        problems.remove(KEYS_TASK);
+    }
+
+    /** A user whom the source may have removed must not read new values. */
+    private Optional<String> obstacle(long bytes) {
+        return problems.containsKey(AUTH_TASK)
+                ? Optional.of("the users and roles may be outdated")
+                : space.shortage(bytes);
+    }
+
+    private void requireNoFence() {
+        Fence fence = new Fence(state.standby().getId());
+        fence.inspect(source);
+        if (fence.mayBeRaised() && !promoting) {
+            throw new StandbyException(
+                    "it has fenced the source; repeat it, or run etcdctl alarm disarm on the source");
+        }
     }
 
     private void startTasks() {
@@ -164,22 +187,28 @@ final class Session {
         spawn(() -> lag.probe(() -> source.current().getRevision()));
         repeat("copy leases", Duration.ZERO, POLL_INTERVAL, () -> leases.poll(source));
         repeat("follow compactions", Duration.ZERO, POLL_INTERVAL, () -> verifier.followCompaction(source));
-        repeat("copy users and roles", Duration.ZERO, AUTH_INTERVAL, () -> auth.poll(source));
+        repeat("copy new leases", Duration.ZERO, Scope.POLL, () -> leases.queryNamed(source));
+        repeat("finish an interrupted promotion", Duration.ZERO, FENCE_INTERVAL, () -> {
+            if (!promoting) {
+                requireNoFence();
+            }
+        });
+        repeat(AUTH_TASK, Duration.ZERO, AUTH_INTERVAL, () -> auth.poll(source));
         repeat(
                 "verify",
                 unverified ? Duration.ZERO : Comparators.min(verifyInterval, FIRST_COMPARISON),
                 verifyInterval,
-                () -> scope.locked(periodicComparison, () -> verifyAll(source)));
+                () -> scope.locked(periodicComparison, this::verifyAll));
         following = true;
         seeding = false;
         LOG.info("standby is following its source revision={}", state.store().currentRevision());
     }
 
     /** The checks whose cost grows with the data. */
-    void verifyAll(Source scoped) {
-        leases.refresh(scoped);
-        auth.refresh(scoped);
-        verifier.verify(scoped);
+    private void verifyAll() {
+        leases.refresh(source);
+        auth.refresh(source);
+        verifier.verify(source);
     }
 
     private void repeat(String name, Duration delay, Duration interval, Runnable task) {

@@ -2,13 +2,16 @@ package io.metastore.server.standby;
 
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyState;
+import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.StandbyStatusResponse.State;
 import io.metastore.internal.remote.CallException;
 import io.metastore.internal.remote.CallTimer;
 import io.metastore.raft.Leadership;
 import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.replication.Replica;
+import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,6 +27,11 @@ final class SessionLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SessionLoop.class);
     private static final Duration MIN_PAUSE = Duration.ofMillis(100);
     private static final Duration MAX_PAUSE = Duration.ofSeconds(5);
+    private static final Duration MAX_SEED_PAUSE = Duration.ofMinutes(5);
+
+    /** Lets the clients move before both clusters hash. */
+    private static final Duration FINAL_HASH_DELAY = Duration.ofSeconds(1);
+
     private static final long CLOSE_SECONDS = 5;
 
     private final StandbyConfig config;
@@ -42,6 +50,8 @@ final class SessionLoop implements AutoCloseable {
     // Confined to the loop's thread.
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
+    private Duration seedPause = MIN_PAUSE;
+    private boolean lastFollowed;
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalSpace space, ThreadFactory threads) {
         this.config = config;
@@ -92,9 +102,19 @@ final class SessionLoop implements AutoCloseable {
         return last == null ? "connecting to the source" : last.reason();
     }
 
+    int endpoints() {
+        return config.endpoints().size();
+    }
+
+    /** Each call prefers the next endpoint. */
     Source connect(Scope scope) {
+        boolean empty = Standby.isIncomplete(state) && state.store().currentRevision() == 1;
         return Source.connect(
-                config, connections.getAndIncrement(), state.standby().getSourceClusterId(), timer, scope);
+                config,
+                connections.getAndIncrement(),
+                empty ? 0 : state.standby().getSourceClusterId(),
+                timer,
+                scope);
     }
 
     private void run() {
@@ -106,6 +126,7 @@ final class SessionLoop implements AutoCloseable {
                 } else {
                     failure = null;
                     pause = MIN_PAUSE;
+                    lastFollowed = false;
                 }
                 lifetime.sleep(pause);
             }
@@ -113,10 +134,57 @@ final class SessionLoop implements AutoCloseable {
                 LOG.error(
                         "standby has stopped following and keeps its data reason={}",
                         state.standby().getStopReason());
+            } else {
+                verifyFinalRevision();
             }
         } catch (StandbyException stopping) {
             LOG.debug("standby closed", stopping);
         }
+    }
+
+    /** Hashes the revisions that arrived between the last comparison and the fence. */
+    private void verifyFinalRevision() {
+        StandbyState promoted = state.standby();
+        long revision = promoted.getPromotedRevision();
+        if (!promoted.getFenced()
+                || promoted.getVerifiedRevision() == revision
+                || !replica.raft().leadership().self()) {
+            return;
+        }
+        lifetime.sleep(FINAL_HASH_DELAY);
+        try (Source source = connect(lifetime)) {
+            if (source.current().getRevision() != revision) {
+                throw new StandbyException("the source takes writes again");
+            }
+            HashComparison result = Verifier.compare(state.store(), source);
+            lifetime.await(replica.proposer()
+                            .submit(new Command.Standby(StandbyStep.newBuilder()
+                                    .setComparison(result)
+                                    .build())))
+                    .orThrow();
+            if (result.getEqual()) {
+                LOG.info("verified the source's final revision revision={}", revision);
+            } else {
+                LOG.error("promoted cluster differs from its source revision={}", revision);
+            }
+        } catch (RuntimeException failed) {
+            LOG.warn("cannot verify the source's final revision revision={} error={}", revision, failed.getMessage());
+        }
+    }
+
+    /**
+     * Protects the copy when the source enables auth and locks the standby out. An error has no cluster ID, so this is safe only
+     * right after following: another cluster at the address of a lost source must not lock the only copy.
+     */
+    private void enableAuth(long term) {
+        LOG.warn("enabling auth on the standby, because the source now requires credentials");
+        StepLog log = logOf(term, new Scope(lifetime::check));
+        log.commit(StandbyStep.newBuilder().setAttach(state.standby().getSourceClusterId()));
+        new AuthSync(state.auth(), log, space).enable();
+    }
+
+    private StepLog logOf(long term, Scope scope) {
+        return new StepLog(state, command -> replica.proposer().submitAsLeader(command, term), lag, scope);
     }
 
     private boolean canFollow() {
@@ -136,12 +204,24 @@ final class SessionLoop implements AutoCloseable {
             }
         });
         pause = Comparators.min(pause.multipliedBy(2), MAX_PAUSE);
+        boolean continues = lastFollowed;
+        lastFollowed = false;
         try {
-            StepLog log = new StepLog(state, command -> replica.proposer().submitAsLeader(command, term), lag, scope);
+            StepLog log = logOf(term, scope);
             Session started = new Session(state, connect(scope), log, lag, space, threads, config.verifyInterval());
             session = started;
             StandbyException ended = started.run(needsSnapshotInTerm == term);
+            if (continues && ended.isAccessDenied() && !state.auth().state().enabled()) {
+                enableAuth(term);
+            }
+            if (started.isSeeding() && ended.kind() != StandbyException.Kind.NEEDS_SNAPSHOT) {
+                // Each attempt makes the source send its whole database.
+                seedPause = Comparators.min(seedPause.multipliedBy(4), MAX_SEED_PAUSE);
+                pause = seedPause;
+            }
             if (started.hasFollowed()) {
+                lastFollowed = true;
+                seedPause = MIN_PAUSE;
                 needsSnapshotInTerm = 0;
                 pause = MIN_PAUSE;
                 failure = null;

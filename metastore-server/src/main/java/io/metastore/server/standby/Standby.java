@@ -12,6 +12,7 @@ import io.metastore.server.auth.SecretFiles;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.data.StartException;
+import io.metastore.server.memory.ClusterLimits;
 import io.metastore.server.memory.HeapSpaceGuard;
 import io.metastore.server.metrics.Metrics;
 import io.metastore.server.replication.ReadGate;
@@ -62,7 +63,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
      */
     public record Threads(ThreadFactory sessions, Executor promotions, Executor replies) {}
 
-    public Standby(ServerConfig config, Replica replica, long clusterId, HeapSpaceGuard heap, Threads threads) {
+    public Standby(ServerConfig config, Replica replica, ClusterLimits limits, HeapSpaceGuard heap, Threads threads) {
         this.config = config;
         this.replica = replica;
         this.state = replica.state();
@@ -71,8 +72,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 .map(standby -> String.join(",", standby.endpoints()))
                 .orElse("");
         lag = new Lag(state.store()::currentRevision);
-        space = new LocalSpace(state.alarms(), config.dataDir(), heap);
-        promoter = new Promoter(replica, clusterId, lag, source);
+        space = new LocalSpace(state, config.dataDir(), heap, limits::maxLeases);
+        promoter = new Promoter(replica, lag, source);
         reads = LeaderCall.register(replica, "StandbyRead", request -> catchUpAsLeader());
         statuses = LeaderCall.register(
                 replica,
@@ -222,7 +223,8 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 .setRevision(revision)
                 .setVerifiedRevision(now.getVerifiedRevision())
                 .setVerifiedMillis(now.getVerifiedMillis())
-                .setSeeds(now.getSeeds());
+                .setSeeds(now.getSeeds())
+                .setMismatchRevision(now.getMismatchRevision());
         if (!now.getActive()) {
             return status.setState(now.getPromotedRevision() > 0 ? State.PROMOTED : State.NONE)
                     .setSourceRevision(now.getPromotedRevision())
@@ -230,7 +232,6 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         }
         long synced = Math.max(now.getSyncedMillis(), lag.syncedMillis());
         status.setSourceRevision(Math.max(revision, lag.sourceRevision()))
-                .setMismatchRevision(now.getMismatchRevision())
                 .setLagMillis(Math.max(0, System.currentTimeMillis() - (synced > 0 ? synced : startMillis)));
         SessionLoop running = loop;
         if (!now.getStopReason().isEmpty()) {

@@ -110,10 +110,13 @@ public final class StandbyCommand {
                 .toMillis();
         require(command, !(fence && force), "--fence and --force exclude each other");
         require(command, force || !command.hasMatchedOption("--bump-revision"), "--bump-revision needs --force");
+        boolean ignoreSource = command.matchedOptionValue("--ignore-source", false);
+        require(command, force || !ignoreSource, "--ignore-source needs --force");
         require(command, bump > 0, "--bump-revision must be positive");
         require(command, timeout > 0, "--timeout: expected a positive duration, such as 10m");
         return PromoteRequest.newBuilder()
                 .setFence(fence)
+                .setIgnoreSource(ignoreSource)
                 .setForceBump(force ? bump : 0)
                 .setTimeoutMillis(timeout)
                 .build();
@@ -134,6 +137,8 @@ public final class StandbyCommand {
                         "--fence"))
                 .addOption(
                         option(boolean.class, "Promote without the source. Its latest writes may be lost.", "--force"))
+                .addOption(option(
+                        boolean.class, "With --force, promote even if the source is running.", "--ignore-source"))
                 .addOption(option(
                         long.class,
                         "Added to the revision with --force (default " + DEFAULT_BUMP + ").",

@@ -1,5 +1,6 @@
 package io.metastore.server.standby;
 
+import io.metastore.api.EtcdError;
 import io.metastore.internal.remote.CallException;
 
 /** A failure to follow or promote. The message is for the operator. */
@@ -44,11 +45,19 @@ final class StandbyException extends RuntimeException {
         return wrapped;
     }
 
+    /** Whether the source has auth enabled, and rejects the standby's credentials. */
+    boolean isAccessDenied() {
+        return getCause() instanceof CallException call
+                && (call.error() == EtcdError.USER_EMPTY
+                        || call.error() == EtcdError.AUTH_FAILED
+                        || call.error() == EtcdError.PERMISSION_DENIED);
+    }
+
     Kind kind() {
         return kind;
     }
 
     String reason() {
-        return String.valueOf(getMessage());
+        return getMessage() + (isAccessDenied() ? "; --standby-user or --standby-cert needs the root role there" : "");
     }
 }

@@ -5,6 +5,7 @@ import io.metastore.api.log.PlannedPromotion;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyStatusResponse;
+import io.metastore.internal.remote.CallException;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.state.Command;
@@ -15,12 +16,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One attempt at a planned promotion. Hashes and snapshots precede the fence. The revisions after the hash are checked as
- * they are applied, and by a count of the keys.
+ * they are applied, by a count of the keys, and by a hash after the promotion.
  */
 final class Switchover {
     private static final Logger LOG = LoggerFactory.getLogger(Switchover.class);
@@ -32,6 +34,10 @@ final class Switchover {
     /** The source is fenced once a round of catching up is this short, or after the last round. */
     private static final Duration SHORT_ROUND = Duration.ofMillis(300);
 
+    /** A slower count of the keys is left out of the pause. */
+    private static final Duration MAX_COUNT_TIME = Duration.ofMillis(500);
+
+    private static final Duration LIFT_PAUSE = Duration.ofMillis(200);
     private static final int MAX_ROUNDS = 5;
 
     private final Replica replica;
@@ -42,7 +48,7 @@ final class Switchover {
     private final String undo;
     private final List<String> notes = new ArrayList<>();
     private long pauseStartNanos;
-    private boolean proposed;
+    private boolean countsKeys;
 
     /** @param undo the command that lifts the fence */
     Switchover(Replica replica, SessionLoop loop, Fence fence, boolean fences, String undo) {
@@ -60,17 +66,21 @@ final class Switchover {
         Session session = awaitSession(Comparators.min(timeout, SESSION_TIMEOUT));
         Source source = session.source.in(session.source.scope().within(timeout, "promoting"));
         try {
-            session.withoutComparisons(source.scope(), () -> {
+            session.promote(source.scope(), () -> {
                 prepare(session, source);
                 takeOver(session, source);
             });
         } catch (RuntimeException failure) {
+            String outcome = rollBack(term);
             if (state.standby().getActive()) {
-                throw new StandbyException(StandbyException.of(failure).reason() + rollBack(term));
+                throw new StandbyException(StandbyException.of(failure).reason() + outcome);
             }
+        } finally {
+            session.leases.queryKnownLeases(false);
         }
         return PromoteResponse.newBuilder()
-                .setPauseMillis(proposed ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - pauseStartNanos) : 0)
+                .setPauseMillis(
+                        pauseStartNanos != 0 ? TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - pauseStartNanos) : 0)
                 .addAllNotes(notes)
                 .build();
     }
@@ -88,34 +98,54 @@ final class Switchover {
                 loop.state() == StandbyStatusResponse.State.SEEDING
                         ? "the standby is seeding; try again when it follows"
                         : "the standby is not following its source (" + loop.error()
-                                + "); if the source is lost, use --force");
+                                + "), and any earlier fence is still in place; if the source is lost, use --force");
     }
 
     private void prepare(Session session, Source source) {
-        if (fences) {
-            fence.requireNoOtherAlarm(source);
-        } else {
-            fence.inspect(source);
-        }
-        boolean writesHaveStopped = !fences || fence.mayBeRaised();
-        if (!writesHaveStopped
-                || !session.verifier.hasCompared()
-                || state.standby().getMismatchRevision() != 0) {
-            session.verifyAll(source);
+        fence.requireNoOtherAlarm(source, fences);
+        session.leases.queryKnownLeases(true);
+        session.leases.refresh(source);
+        // An interrupted attempt has verified before it stopped the writes.
+        if (!fences || !fence.mayBeRaised()) {
+            session.auth.refresh(source);
+            verify(session, source);
         }
         requireHealthy();
-        session.auth.poll(source);
+        long countStart = System.nanoTime();
+        try {
+            source.countKeys(0);
+            countsKeys = System.nanoTime() - countStart < MAX_COUNT_TIME.toNanos();
+        } catch (CallException slow) {
+            LOG.info("promoting without a count of the source's keys error={}", slow.getMessage());
+        }
         if (session.auth.missesPasswordChanges()) {
             notes.add(
                     "etcd 3.4 does not report password changes or auth disable. Repeat any that were made since the last verification.");
         }
         for (int round = 0; round < MAX_ROUNDS; round++) {
+            session.auth.poll(source);
             long start = System.nanoTime();
             drain(session, source);
             if (System.nanoTime() - start < SHORT_ROUND.toNanos()) {
                 break;
             }
         }
+    }
+
+    /** Prefers another member than the one that supplied the data, which may have diverged from its peers. */
+    private void verify(Session session, Source source) {
+        long supplier = source.current().getMemberId();
+        for (int attempt = 0; attempt < loop.endpoints(); attempt++) {
+            try (Source other = loop.connect(source.scope())) {
+                if (other.current().getMemberId() != supplier) {
+                    session.verifier.verify(other);
+                    return;
+                }
+            } catch (CallException unavailable) {
+                LOG.warn("cannot verify against another member of the source error={}", unavailable.getMessage());
+            }
+        }
+        session.verifier.verify(source);
     }
 
     private void requireHealthy() {
@@ -145,26 +175,27 @@ final class Switchover {
         if (!fences) {
             Set<?> leases = Set.copyOf(state.leases().all());
             source.scope().sleep(QUIET_TIME);
-            if (drain(session, source) != revision
+            if (revision != state.standby().getVerifiedRevision()
+                    || drain(session, source) != revision
                     || !leases.containsAll(state.leases().all())) {
                 throw stillWritten();
             }
         }
         session.verifier.followCompaction(source);
-        if (source.countKeys(revision) != state.store().count(KeyRange.ALL, revision)) {
+        if (countsKeys && source.countKeys(revision) != state.store().count(KeyRange.ALL, revision)) {
             throw new StandbyException(
                     "the standby and its source have different numbers of keys at revision " + revision);
         }
         if (!session.auth.isCurrent(source)) {
             throw new StandbyException("the source's users or roles changed during the promotion; try again");
         }
-        if (fences) {
+        if (fence.mayBeRaised()) {
             fence.requireEffective(source);
         }
         if (source.current().getRevision() != revision) {
             throw stillWritten();
         }
-        proposed = true;
+
         session.log.commit(StandbyStep.newBuilder()
                 .setPromotion(
                         PlannedPromotion.newBuilder().setRevision(revision).setFenced(fence.mayBeRaised())));
@@ -184,30 +215,33 @@ final class Switchover {
 
     /** Lifts the fence unless a promotion may have happened, and describes the result. */
     private String rollBack(long term) {
-        String repeat = "Repeat the command"
-                + (fence.mayBeRaised()
-                        ? ", or, if the cluster is still a standby, lift the fence on the source with: " + undo
-                        : "");
-        if (proposed) {
-            return ". The outcome is unknown. " + repeat;
+        Scope scope = loop.lifetime().within(LIFT_TIMEOUT, "lifting the fence");
+        String stillFenced =
+                ". The source may be fenced. Repeat the command, or, if this cluster is still a standby, run: " + undo;
+        try {
+            // Proves that no later leader raised one of the alarms, and that no promotion is still in the log.
+            scope.await(replica.proposer().submitAsLeader(new Command.NoOp(), term));
+        } catch (StandbyException deposed) {
+            return ". The outcome is unknown" + (fence.mayBeRaised() ? stillFenced : ". Repeat the command");
         }
-        if (!fence.mayBeRaised()) {
+        if (!state.standby().getActive() || !fence.mayBeRaised()) {
             return "";
         }
-        if (fences) {
-            Scope scope = loop.lifetime().within(LIFT_TIMEOUT, "lifting the fence");
+        return fences && lift(scope) && !fence.isUnacknowledged()
+                ? ". The fence on the source was lifted"
+                : stillFenced;
+    }
+
+    private boolean lift(Scope scope) {
+        while (scope.isOpen()) {
             try (Source source = loop.connect(scope)) {
-                // Proves that no later leader raised one of the alarms, and that no earlier promotion is still in the
-                // log.
-                scope.await(replica.proposer().submitAsLeader(new Command.NoOp(), term));
-                if (state.standby().getActive()) {
-                    fence.lift(source);
-                    return ". The fence on the source was lifted";
-                }
+                fence.lift(source);
+                return true;
             } catch (RuntimeException failure) {
                 LOG.warn("cannot lift the fence on the source error={}", failure.getMessage());
+                LockSupport.parkNanos(LIFT_PAUSE.toNanos());
             }
         }
-        return ". The source may still be fenced. " + repeat;
+        return false;
     }
 }

@@ -22,16 +22,10 @@ final class Verifier {
     private final MvccStore store;
     private final StepLog log;
     private final ReentrantLock lock = new ReentrantLock(true);
-    private volatile boolean compared;
 
     Verifier(MvccStore store, StepLog log) {
         this.store = store;
         this.log = log;
-    }
-
-    /** Whether this session has completed a comparison. */
-    boolean hasCompared() {
-        return compared;
     }
 
     /** Does nothing during a comparison. No cheap call reports the compact revision, so this searches for it with empty reads. */
@@ -64,26 +58,26 @@ final class Verifier {
     /** Compares the hashes, and commits the result. */
     void verify(Source source) {
         source.scope().locked(lock, () -> {
-            HashComparison result = compare(source);
+            HashComparison result = compare(store, source);
             for (int attempt = 1; !result.getEqual() && attempt < ATTEMPTS; attempt++) {
                 source.scope().sleep(RETRY_PAUSE);
-                result = compare(source);
+                result = compare(store, source);
             }
             log.commit(StandbyStep.newBuilder().setComparison(result));
-            compared = true;
+
             if (!result.getEqual()) {
                 LOG.error("standby differs from its source, raised alarm CORRUPT revision={}", result.getRevision());
             }
         });
     }
 
-    private HashComparison compare(Source source) {
+    static HashComparison compare(MvccStore store, Source source) {
         source.current();
         HashKVResponse theirs = source.hash();
         long revision = theirs.getHashRevision();
         if (theirs.getCompactRevision() < store.compactedRevision()) {
             throw new StandbyException(
-                    "cannot compare hashes until the source compacts to revision " + store.compactedRevision());
+                    "the standby has compacted further than the source, to revision " + store.compactedRevision());
         }
         source.scope().until(() -> store.currentRevision() >= revision);
         int ours = store.hashKv(revision, theirs.getCompactRevision());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
+import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.backup.Restore;
@@ -138,6 +139,22 @@ class SeedTest {
         try (BoltFile file = snapshotOf(standby)) {
             assertThatThrownBy(() -> Restore.into(new MemoryEngine(), file, List.of(), 0, bytes -> {}))
                     .hasMessageContaining("not finished seeding");
+        }
+    }
+
+    @Test
+    void refusesMoreLeasesThanFitTheHeap() throws Exception {
+        for (long id = 1; id <= 3; id++) {
+            apply(
+                    source,
+                    new Command.LeaseGrant(
+                            LeaseGrantRequest.newBuilder().setID(id).setTTL(5).build()));
+        }
+        LeaseSync leases = new LeaseSync(standby.leases(), null, new LocalSpace(standby, directory, null, () -> 2));
+
+        try (BoltFile file = snapshotOf(source)) {
+            assertThatThrownBy(() -> leases.copy(new EtcdSnapshotReader(file)))
+                    .hasMessageContaining("memory for 2 leases");
         }
     }
 

@@ -15,6 +15,7 @@ import io.metastore.server.process.Program;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -104,14 +105,20 @@ class StandbyIT {
                 });
             }
             assertThat(ours.status().getSeeds()).isGreaterThan(1);
-            for (String url : standby.urls()) {
-                try (Client member = new Client(List.of(url))) {
-                    Eventually.answer(Client.BOUND, () -> assertThat(member.digest(directory))
-                            .isEqualTo(theirs.digest(directory)));
-                }
-            }
+            Eventually.answer(Client.BOUND, () -> assertThat(digests(standby)).isSubsetOf(digests(source)));
             promoteUnderLoad(source, theirs, ours);
         }
+    }
+
+    /** The members of etcd 3.4 differ, because each salts the passwords itself. */
+    private List<List<Object>> digests(Members cluster) throws Exception {
+        List<List<Object>> digests = new ArrayList<>();
+        for (String url : cluster.urls()) {
+            try (Client member = new Client(List.of(url))) {
+                digests.add(member.digest(directory));
+            }
+        }
+        return digests;
     }
 
     private static void promoteUnderLoad(Members source, Client theirs, Client ours) throws Exception {
@@ -136,6 +143,7 @@ class StandbyIT {
         long last = ours.status().getSourceRevision();
         assertThat(last).isGreaterThanOrEqualTo(acknowledged.get());
         assertThat(ours.put("new", "1")).isGreaterThan(last);
+        ours.await(status -> status.getVerifiedRevision() == last);
         source.kill(0);
         source.start();
         Eventually.await(Client.BOUND, () -> "leases expire after the promotion", () -> !ours.keys(false)

@@ -27,6 +27,11 @@ import io.metastore.server.backup.continuous.BackupCommand;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
+import io.metastore.storage.engine.Bucket;
+import io.metastore.storage.engine.EngineConfig;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.RocksEngine;
+import io.metastore.storage.internal.StandbyRows;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -92,6 +97,7 @@ class StandbyTest {
         assertThatThrownBy(() -> ours.put("c", "1")).hasMessage(EtcdError.STANDBY.text());
         assertThatThrownBy(() -> renew(lease)).hasMessage(EtcdError.STANDBY.text());
         assertThat(ours.commandAs("reader:secret", "promote", "--force").text()).contains("permission denied");
+        assertThat(ours.command("promote", "--force").text()).contains("the source is running");
 
         assertThat(ours.command("promote", "--fence", "-w", "json").text())
                 .contains("\"revision\":22,", "\"fenced\":true");
@@ -120,12 +126,20 @@ class StandbyTest {
     @Test
     void aFailedPromotionLiftsOnlyItsOwnFenceAndAnInterruptedOneResumes() {
         follow();
-        long earlierFence = ours.all(true).getHeader().getClusterId();
+        standby.close();
+        long earlierFence;
+        try (KvEngine engine = RocksEngine.open(standby.dataDir(0).resolve("member/state"), EngineConfig.DEFAULT)) {
+            earlierFence = StandbyRows.decode(engine.get(Bucket.META, StandbyRows.stateKey()))
+                    .getId();
+        }
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, 5);
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
+        standby.start();
+        ours.await(status -> status.getError().contains("has fenced the source"));
 
         assertThat(ours.command("promote", "--fence").text()).contains("CORRUPT alarm for member 5", "was lifted");
         assertThat(theirs.alarms()).extracting(AlarmMember::getMemberID).containsExactly(5L);
+        assertThat(ours.command("promote").text()).contains("another standby has taken over");
 
         theirs.disarm();
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
@@ -260,6 +274,23 @@ class StandbyTest {
             client.put("new", "1");
             assertThat(client.keys(false)).containsExactly("a", "b", "c", "new");
         }
+    }
+
+    @Test
+    void enablesAuthWhenTheSourceLocksItOut() throws Exception {
+        Path password = Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), "wrong");
+        follow();
+        theirs.enableAuth();
+        RangeRequest anonymous = RangeRequest.newBuilder()
+                .setKey(Client.bytes("a"))
+                .setSerializable(true)
+                .build();
+
+        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct().range(anonymous))
+                .hasMessageContaining(EtcdError.USER_EMPTY.text()));
+
+        Files.writeString(password, Client.PASSWORD + "\r\n");
+        ours.awaitVerified(theirs.put("b", "1"));
     }
 
     private int restore(Path backup, long revision) {

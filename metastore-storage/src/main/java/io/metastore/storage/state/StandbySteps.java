@@ -76,7 +76,8 @@ final class StandbySteps {
             case BEGIN -> set(edit().setActive(true));
             case ATTACH -> {
                 store.clearSpools(keys.batch());
-                set(edit().setSourceClusterId(step.getAttach()));
+                set(edit().setSourceClusterId(step.getAttach())
+                        .setId(state.getId() == 0 ? step.getSession() : state.getId()));
             }
             case RECORDS -> copy(seeding, copier -> copier.copyAll(step.getRecords()));
             case SPOOL -> store.append(keys.batch(), Spool.RECORDS, step.getSpool());
@@ -101,7 +102,9 @@ final class StandbySteps {
         return switch (step.getKindCase()) {
             case BEGIN -> state.equals(StandbyState.getDefaultInstance()) && keys.revision() == 1;
             case ATTACH ->
-                follows && (state.getSourceClusterId() == 0 || state.getSourceClusterId() == step.getAttach());
+                follows
+                        && ((state.getSeeds() == 0 && keys.revision() == 1)
+                                || state.getSourceClusterId() == step.getAttach());
             case PROMOTION ->
                 isNext
                         && state.getSeeds() > 0
@@ -112,6 +115,8 @@ final class StandbySteps {
                         && state.getSeeds() > 0
                         && step.getForcePromotion() > 0
                         && step.getForcePromotion() < Long.MAX_VALUE / 2 - keys.revision();
+            case COMPARISON ->
+                isNext || (state.getFenced() && step.getComparison().getRevision() == state.getPromotedRevision());
             default -> isNext;
         };
     }
@@ -192,7 +197,7 @@ final class StandbySteps {
         set(edit().setMismatchRevision(revision));
         if (revision == 0) {
             disarm();
-        } else {
+        } else if (store.now().getActive()) {
             alarms.activate(keys.batch(), store.now().getSourceClusterId(), AlarmType.CORRUPT_VALUE);
         }
     }

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.metastore.api.EtcdError;
 import io.metastore.api.log.FinishSeed;
+import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.PlannedPromotion;
 import io.metastore.api.log.SourceLeases;
 import io.metastore.api.log.SourceRecord;
@@ -145,6 +146,15 @@ class StandbyStepsTest {
 
         assertThatThrownBy(() -> CommandCodec.decode(ByteBuffer.wrap(entry)))
                 .isInstanceOf(UnreadableEntryException.class);
+    }
+
+    @Test
+    void aMismatchAfterThePromotionIsReportedButStopsNoWrites() {
+        apply(next().setPromotion(PlannedPromotion.newBuilder().setRevision(2).setFenced(true)));
+        apply(StandbyStep.newBuilder().setComparison(HashComparison.newBuilder().setRevision(2)));
+
+        assertThat(state.standby().getMismatchRevision()).isEqualTo(2);
+        assertThat(machine.put("a=1").getHeader().getRevision()).isEqualTo(3);
     }
 
     private StandbyStep.Builder next() {

@@ -25,6 +25,7 @@ import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.HistogramType;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -51,6 +52,7 @@ final class RocksDatabase implements AutoCloseable {
     private static final AtomicInteger LIVE_HANDLES = new AtomicInteger();
     private static final long KIBIBYTE = 1 << 10;
     private static final long MEBIBYTE = 1 << 20;
+    private static final long SMALL_ENGINE_BYTES = 128 * MEBIBYTE;
     private static final long LEAST_SHARD_BYTES = 32 * MEBIBYTE;
     /** RocksDB's own bound. */
     private static final int MAX_SHARD_BITS = 6;
@@ -274,9 +276,9 @@ final class RocksDatabase implements AutoCloseable {
     private List<ColumnFamilyDescriptor> descriptors(EngineConfig config, LRUCache cache) {
         BloomFilter bloom = own(new BloomFilter(10, false));
         ColumnFamilyOptions plain =
-                own(familyOptions(textOptions(new Properties()), config, table(cache, 4 * KIBIBYTE)));
+                own(familyOptions(textOptions(new Properties()), config, userKeyTable(cache, config)));
         BlockBasedTableConfig filtered =
-                table(cache, 4 * KIBIBYTE).setFilterPolicy(bloom).setWholeKeyFiltering(true);
+                userKeyTable(cache, config).setFilterPolicy(bloom).setWholeKeyFiltering(true);
         // A put of a new key looks it up first. Bloom filters let that lookup skip memtables as well as files.
         ColumnFamilyOptions keys = own(familyOptions(textOptions(new Properties()), config, filtered)
                 .setMemtablePrefixBloomSizeRatio(BUFFER_FILTER_SHARE)
@@ -298,6 +300,17 @@ final class RocksDatabase implements AutoCloseable {
             descriptors.add(new ColumnFamilyDescriptor(name, options));
         }
         return descriptors;
+    }
+
+    /**
+     * With long keys, the index of one file can outgrow a small cache, and RocksDB would read all of it for each lookup.
+     * The partitions are large, because the top level holds a key for each.
+     */
+    private static BlockBasedTableConfig userKeyTable(LRUCache cache, EngineConfig config) {
+        BlockBasedTableConfig table = table(cache, 4 * KIBIBYTE);
+        return config.nativeBytes() >= SMALL_ENGINE_BYTES
+                ? table
+                : table.setIndexType(IndexType.kTwoLevelIndexSearch).setMetadataBlockSize(256 * KIBIBYTE);
     }
 
     private static BlockBasedTableConfig table(LRUCache cache, long blockBytes) {

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.server.process.Binaries;
+import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -148,7 +150,10 @@ class AmplificationIT {
         if (fault == Fault.PAUSE) {
             victim.resume();
         } else {
-            victim.runBy(withBudget(random.nextInt(4) == 0 ? 1024 : 256)).start();
+            victim.runBy(withBudget(random.nextInt(4) == 0 ? 1024 : 256)).launch();
+            // The member first applies the large entries that it missed.
+            Eventually.holds(Duration.ofMinutes(2), () -> victim.hasBeenReady() || !victim.isAlive());
+            victim.awaitReady();
         }
         return revision;
     }

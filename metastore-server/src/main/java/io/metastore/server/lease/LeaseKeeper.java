@@ -157,7 +157,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                     Lease lease = leases.find(id).orElse(null);
                     if (pending || lease == null || lease.remainingSeconds() > 0) {
                         // Wait for the backlog. An error would close the stream, which renews other leases too.
-                        return leader.confirm().exceptionally(timeout -> null).thenCompose(waited -> renewIfReady(id));
+                        return leader.confirm().exceptionally(timeout -> null).thenCompose(waited -> renew(id));
                     }
                     renewals.increment();
                     return CompletableFuture.completedFuture(lease.ttlSeconds());

@@ -42,7 +42,12 @@ public final class RaftLeader implements Leader {
 
     @Override
     public CompletableFuture<Boolean> hasPendingChange(long lease) {
-        return CompletableFuture.supplyAsync(() -> backlog.mayChange(lease), logReader);
+        long term = raft.latestLeadership().term();
+        // The scan may take long enough for another leader to revoke the lease.
+        return CompletableFuture.supplyAsync(() -> backlog.mayChange(lease), logReader)
+                .thenCompose(pending -> confirmLead()
+                        .thenApply(
+                                confirmed -> pending || raft.latestLeadership().term() != term));
     }
 
     @Override

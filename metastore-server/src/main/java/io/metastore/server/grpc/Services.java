@@ -211,7 +211,7 @@ public final class Services {
                 parts.space(),
                 parts.limits(),
                 new ValueCopies(
-                        state.store(),
+                        state,
                         config.storageEngine() == ServerConfig.StorageEngine.MEMORY
                                 ? OptionalLong.of(parts.memory().engineBytes())
                                 : OptionalLong.empty(),

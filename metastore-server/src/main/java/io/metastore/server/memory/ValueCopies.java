@@ -5,10 +5,13 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.storage.cluster.MemberStore;
 import io.metastore.storage.mvcc.Head;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
 import io.metastore.storage.state.Command;
+import io.metastore.storage.state.CommandCodec;
+import io.metastore.storage.state.StateMachine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,19 +28,23 @@ import java.util.function.ToLongFunction;
  * that does not fit, a command waits for the others, and is then judged by the current values. Thread-safe.
  */
 public final class ValueCopies {
-    private static final int MAX_WAITING = 4096;
+    private static final int MAX_WAITING_BYTES = 4 << 20;
+    private static final int WAITER_BYTES = 1 << 10;
 
-    /** A member reserves at most this fraction of the free heap, because its peers propose copies too. */
-    private static final int FREE_HEAP_DIVISOR = 4;
-
-    private record Waiter(Command command, long bytes, CompletableFuture<Void> turn) {}
+    private record Waiter(Command command, long bytes, CompletableFuture<Void> turn) {
+        long heapBytes() {
+            return (long) WAITER_BYTES + CommandCodec.sizeOf(command);
+        }
+    }
 
     private final MvccStore store;
+    private final MemberStore members;
     private final OptionalLong engineBytes;
     private final long maxValueBytes;
 
     // Guarded by this.
     private final Queue<Waiter> waiting = new ArrayDeque<>();
+    private long waitingBytes;
     private long inFlightBytes;
 
     /**
@@ -45,8 +52,9 @@ public final class ValueCopies {
      *
      * @param engineBytes the heap for data; empty for an engine on disk
      */
-    public ValueCopies(MvccStore store, OptionalLong engineBytes, long maxValueBytes) {
-        this.store = store;
+    public ValueCopies(StateMachine state, OptionalLong engineBytes, long maxValueBytes) {
+        this.store = state.store();
+        this.members = state.members();
         this.engineBytes = engineBytes;
         this.maxValueBytes = maxValueBytes;
     }
@@ -60,10 +68,11 @@ public final class ValueCopies {
     public CompletableFuture<Void> reserve(Command command) {
         Waiter waiter = new Waiter(command, charge(command), new CompletableFuture<>());
         synchronized (this) {
-            if (waiting.size() == MAX_WAITING) {
+            if (waitingBytes >= MAX_WAITING_BYTES) {
                 return CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
             }
             waiting.add(waiter);
+            waitingBytes += waiter.heapBytes();
         }
         admit(0).forEach(Runnable::run);
         return waiter.turn;
@@ -86,6 +95,7 @@ public final class ValueCopies {
             inFlightBytes -= bytes;
             rejected = List.copyOf(waiting);
             waiting.clear();
+            waitingBytes = 0;
         }
         rejected.forEach(waiter -> waiter.turn.completeExceptionally(EtcdError.TOO_MANY_REQUESTS.exception()));
     }
@@ -93,11 +103,13 @@ public final class ValueCopies {
     /** Returns the completions to run outside the lock. */
     private synchronized List<Runnable> admit(long releasedBytes) {
         inFlightBytes -= releasedBytes;
-        long free = engineBytes.orElseThrow() - store.dbSize().inUse();
+        // Each member may propose copies at the same time.
+        long free = (engineBytes.orElseThrow() - store.dbSize().inUse())
+                / Math.max(1, members.members().size());
         List<Runnable> completions = new ArrayList<>();
-        while (!waiting.isEmpty()
-                && (inFlightBytes == 0 || inFlightBytes + waiting.element().bytes <= free / FREE_HEAP_DIVISOR)) {
+        while (!waiting.isEmpty() && (inFlightBytes == 0 || inFlightBytes + waiting.element().bytes <= free)) {
             Waiter next = waiting.remove();
+            waitingBytes -= next.heapBytes();
             try {
                 if (copiedBy(next.command, this::valueBytes) > free) {
                     throw EtcdError.NO_SPACE.exception();

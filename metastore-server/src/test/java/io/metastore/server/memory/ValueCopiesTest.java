@@ -26,7 +26,7 @@ class ValueCopiesTest {
             .build());
 
     private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
-    private final ValueCopies copies = new ValueCopies(state.store(), OptionalLong.of(1_000_000), 100_000);
+    private final ValueCopies copies = new ValueCopies(state, OptionalLong.of(1_000_000), 100_000);
 
     @AfterEach
     void close() {
@@ -42,7 +42,7 @@ class ValueCopiesTest {
     void copiesStayWithinTheHeapIfTheValueGrowsMeanwhile() {
         apply(new Command.Put(PUT));
         var turns = Stream.generate(() -> copies.reserve(COPY)).limit(50).toList();
-        assertThat(turns).filteredOn(CompletableFuture::isDone).hasSize(2);
+        assertThat(turns).filteredOn(CompletableFuture::isDone).hasSize(9);
         apply(new Command.Put(
                 PUT.toBuilder().setValue(ByteString.copyFrom(new byte[100_000])).build()));
 
@@ -54,16 +54,16 @@ class ValueCopiesTest {
             }
         }
 
-        assertThat(state.dbSizeInUse()).isBetween(900_000L, 1_010_000L);
+        assertThat(state.dbSizeInUse()).isBetween(900_000L, 1_100_000L);
         assertThatThrownBy(turns.get(49)::join).hasRootCauseMessage(EtcdError.NO_SPACE.text());
     }
 
     @Test
     void failedProposalRejectsTheWaitingCommands() {
-        var turns = Stream.generate(() -> copies.reserve(COPY)).limit(3).toList();
+        var turns = Stream.generate(() -> copies.reserve(COPY)).limit(12).toList();
         copies.abort(copies.charge(COPY));
 
-        assertThat(turns.get(2)).isCompletedExceptionally();
+        assertThat(turns.get(11)).isCompletedExceptionally();
         assertThat(copies.reserve(COPY)).isCompleted();
     }
 }

@@ -162,6 +162,9 @@ public final class KvService {
             proposeNow(command, deletion, replying);
             return;
         }
+        if (proposer.isTooLarge(command)) {
+            throw EtcdError.REQUEST_TOO_LARGE.exception(); // a failed proposal would reject the waiting commands
+        }
         copies.reserve(command).whenComplete((reserved, failure) -> {
             if (failure == null) {
                 proposeNow(command, deletion, replying);

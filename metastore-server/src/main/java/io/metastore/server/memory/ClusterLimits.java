@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The limits on proposals that follow from the memory of all members. A peer's last report counts while it is down,
@@ -31,6 +33,9 @@ public final class ClusterLimits {
 
     /** A lease takes up to 400 bytes on the leader, and leases may fill an eighth of the heap. */
     private static final int HEAP_BYTES_PER_LEASE = 8 * 400;
+
+    private static final int TICKS_PER_WARNING = 30;
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterLimits.class);
 
     private static final long OLD_RELEASE = 0;
 
@@ -110,6 +115,12 @@ public final class ClusterLimits {
         peerHeaps.keySet().retainAll(peers);
         update();
         ticks++;
+        if (ticks % TICKS_PER_WARNING == 0) {
+            silentPeers()
+                    .forEach(peer -> LOG.warn(
+                            "large deletes are limited until a peer reports its release or is removed member={}",
+                            Long.toHexString(peer.id())));
+        }
         return peers.stream()
                 .filter(peer ->
                         ticks % TICKS_PER_REFRESH == 1 || peerHeaps.getOrDefault(peer, OLD_RELEASE) == OLD_RELEASE)
@@ -122,12 +133,15 @@ public final class ClusterLimits {
         update();
     }
 
+    private List<Member> silentPeers() {
+        return members.members().stream()
+                .filter(peer ->
+                        peer.id() != memberId && !peer.clientUrls().isEmpty() && !peerHeaps.containsKey(peer.id()))
+                .toList();
+    }
+
     private void update() {
-        upgrading = peerHeaps.containsValue(OLD_RELEASE)
-                || members.members().stream()
-                        .anyMatch(peer -> peer.id() != memberId
-                                && !peer.clientUrls().isEmpty()
-                                && !peerHeaps.containsKey(peer.id()));
+        upgrading = peerHeaps.containsValue(OLD_RELEASE) || !silentPeers().isEmpty();
         smallestHeap = peerHeaps.values().stream()
                 .filter(bytes -> bytes != OLD_RELEASE)
                 .reduce(heapBytes, Math::min);

@@ -35,6 +35,7 @@ public final class MvccStore implements AutoCloseable {
     private final DbSize size;
     private final Hashes hashes;
     private final Compactor compactor;
+    private final ResponseHeap responses;
     private final WriteTxn writer;
 
     private MvccStore(KvEngine engine, MvccConfig config) {
@@ -42,7 +43,8 @@ public final class MvccStore implements AutoCloseable {
         this.size = new DbSize(state.size());
         this.hashes = new Hashes(state);
         this.compactor = new Compactor(state, hashes);
-        this.writer = new WriteTxn(state, operations, compactor);
+        this.responses = new ResponseHeap(config.maxReadBytes());
+        this.writer = new WriteTxn(state, operations, compactor, responses);
     }
 
     /**
@@ -82,7 +84,7 @@ public final class MvccStore implements AutoCloseable {
      */
     public RangeResult range(RangeQuery query) {
         operations.ranges.increment();
-        return ReadTxn.run(state, txn -> new PublishedReads(txn).range(query));
+        return read(view -> view.range(query));
     }
 
     /**
@@ -160,7 +162,7 @@ public final class MvccStore implements AutoCloseable {
      * must have no side effects.
      */
     public <T> T read(Function<ReadView, T> reads) {
-        return ReadTxn.run(state, txn -> reads.apply(new PublishedReads(txn)));
+        return responses.read(() -> ReadTxn.run(state, txn -> reads.apply(new PublishedReads(txn, responses))));
     }
 
     /**

@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
 final class PublishedReads implements ReadView {
     private final ReadTxn txn;
     private final PublishedView view;
+    private final ResponseHeap heap;
     private long responseBytes;
 
-    PublishedReads(ReadTxn txn) {
+    PublishedReads(ReadTxn txn, ResponseHeap heap) {
+        this.heap = heap;
         this.txn = txn;
         this.view = new PublishedView(txn, txn.revision());
     }
@@ -51,7 +53,7 @@ final class PublishedReads implements ReadView {
         PublishedView source = query.revision() <= 0 ? view : PublishedView.at(txn, query.revision());
         RangeReader reader =
                 new RangeReader(query, source, responseBytes, txn.config().maxReadBytes());
-        RangeResult result = reader.read(txn.revision());
+        RangeResult result = reader.reportingTo(heap::readerHolds).read(txn.revision());
         responseBytes = reader.bytes();
         return result;
     }

@@ -58,6 +58,7 @@ public final class WriteTxn implements ReadView {
     private final StoreState store;
     private final OperationCounts operations;
     private final Compactor compactor;
+    private final ResponseHeap responses;
     private final EngineBatch batch;
     private final TrackedBatch otherRows;
     private final PendingKeys pending = new PendingKeys();
@@ -74,6 +75,7 @@ public final class WriteTxn implements ReadView {
     private final ChangedRanges changedRanges = new ChangedRanges();
     private long chunkBytes;
     private long eventBytes;
+    private long earlierResponseBytes;
     private int records;
     private long stagedRevision;
     private boolean streamsChanges;
@@ -87,7 +89,8 @@ public final class WriteTxn implements ReadView {
     private int done;
     private long responseBytes;
 
-    WriteTxn(StoreState store, OperationCounts operations, Compactor compactor) {
+    WriteTxn(StoreState store, OperationCounts operations, Compactor compactor, ResponseHeap responses) {
+        this.responses = responses;
         this.operations = operations;
         this.compactor = compactor;
         this.store = store;
@@ -101,6 +104,7 @@ public final class WriteTxn implements ReadView {
     public long begin() {
         sub = NO_CHANGE;
         done = 0;
+        earlierResponseBytes += responseBytes;
         responseBytes = 0;
         return lastRevision;
     }
@@ -230,10 +234,17 @@ public final class WriteTxn implements ReadView {
      * @throws ResponseTooLargeException if the response would exceed the read memory limit
      */
     public void hold(Head head) {
-        responseBytes += RangeReader.ENTRY_BYTES + head.stored.keyValueLength();
-        if (responseBytes > maxResponseBytes) {
-            throw new ResponseTooLargeException(responseBytes, maxResponseBytes);
+        long bytes = responseBytes + RangeReader.ENTRY_BYTES + head.stored.keyValueLength();
+        if (bytes > maxResponseBytes) {
+            responseHolds(0); // the caller drops the response
+            throw new ResponseTooLargeException(bytes, maxResponseBytes);
         }
+        responseHolds(bytes);
+    }
+
+    private void responseHolds(long bytes) {
+        responseBytes = bytes;
+        responses.writerHolds(earlierResponseBytes + bytes);
     }
 
     /**
@@ -254,9 +265,14 @@ public final class WriteTxn implements ReadView {
         }
         HeadSource source = new PendingView(ReadTxn.begin(store), pending, revision, stagedRevision);
         RangeReader reader = new RangeReader(query, source, responseBytes, maxResponseBytes);
-        RangeResult result = reader.read(now);
-        responseBytes = reader.bytes();
-        return result;
+        long heldBytes = responseBytes;
+        try {
+            RangeResult result = reader.reportingTo(this::responseHolds).read(now);
+            heldBytes = reader.bytes();
+            return result;
+        } finally {
+            responseHolds(heldBytes);
+        }
     }
 
     @Override
@@ -416,6 +432,8 @@ public final class WriteTxn implements ReadView {
         clearChunk();
         changedRanges.clear();
         eventBytes = 0;
+        earlierResponseBytes = 0;
+        responseHolds(0);
         records = 0;
         stagedRevision = 0;
         streamsChanges = false;

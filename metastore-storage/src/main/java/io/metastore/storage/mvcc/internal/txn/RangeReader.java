@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,7 @@ public final class RangeReader {
     private final HeadSource source;
     private final long maxBytes;
     private long bytes;
+    private LongConsumer onGrowth = held -> {};
 
     /**
      * Prepares one read.
@@ -51,6 +53,12 @@ public final class RangeReader {
         this.maxBytes = maxBytes;
         this.query = query;
         this.source = source;
+    }
+
+    /** Reports {@link #bytes} as it grows within the limit. The listener may abort the read by throwing. */
+    public RangeReader reportingTo(LongConsumer listener) {
+        onGrowth = listener;
+        return this;
     }
 
     /** Memory held by the request, including this result. */
@@ -220,6 +228,7 @@ public final class RangeReader {
         if (bytes > maxBytes) {
             throw new ResponseTooLargeException(bytes, maxBytes);
         }
+        onGrowth.accept(bytes);
     }
 
     private boolean passesFilter(KeyVersion head) {

@@ -408,6 +408,20 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
+          <!-- The launcher loads every jar in lib, so none may remain from an earlier build. -->
+          <execution>
+            <id>empty-lib</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete dir="${dist.directory}/lib" quiet="true"/>
+                <delete dir="${project.build.directory}/dependency-maven-plugin-markers" quiet="true"/>
+              </target>
+            </configuration>
+          </execution>
           <execution>
             <id>executable</id>
             <phase>package</phase>

@@ -754,6 +754,8 @@
               <!-- The jars have module names but no descriptors, so Javadoc must use the class path. -->
               <legacyMode>true</legacyMode>
               <quiet>true</quiet>
+              <use>false</use>
+              <additionalJOptions>-J-XX:TieredStopAtLevel=1,-J-XX:+UseSerialGC</additionalJOptions>
             </configuration>
             <executions>
               <execution>

@@ -101,12 +101,14 @@ class AmplificationIT {
             }
             round.load(random).forEachOrdered(ops -> txn(ours, etcd, ops));
             boolean prevKv = random.nextBoolean();
-            var events = ours.watch(round, prevKv);
-            var expectedEvents = etcd.watch(round, prevKv);
+            var events = ours.watch(round, prevKv, true);
+            // etcd needs minutes to fragment many small events: it measures the fragment again after each.
+            var expectedEvents = etcd.watch(round, prevKv, false);
 
             long beforeRevocation = amplify(round, expires, fault, victim, ours, etcd);
 
-            assertThat(events.get(2, TimeUnit.MINUTES)).as("events").isEqualTo(expectedEvents.get(2, TimeUnit.MINUTES));
+            long expected = expectedEvents.get(2, TimeUnit.MINUTES);
+            assertThat(events.get(2, TimeUnit.MINUTES)).as("events").isEqualTo(expected);
             assertSameState(cluster, etcd, round, beforeRevocation);
             ours.compact(beforeRevocation);
             etcd.compact(beforeRevocation);

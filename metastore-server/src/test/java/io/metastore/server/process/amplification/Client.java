@@ -148,13 +148,13 @@ final class Client implements AutoCloseable {
     }
 
     /** Completes with a checksum of all events from now until each key of the round is deleted. */
-    CompletableFuture<Long> watch(Round round, boolean prevKv) {
+    CompletableFuture<Long> watch(Round round, boolean prevKv, boolean fragment) {
         CompletableFuture<Long> result = new CompletableFuture<>();
         var create = WatchCreateRequest.newBuilder()
                 .setKey(round.start())
                 .setRangeEnd(round.end())
                 .setStartRevision(revision() + 1)
-                .setFragment(true)
+                .setFragment(fragment)
                 .setPrevKv(prevKv);
         WatchGrpc.newStub(channel)
                 .watch(new StreamObserver<>() {

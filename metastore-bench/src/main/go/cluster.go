@@ -1,39 +1,24 @@
 package main
 
 import (
-	"crypto/tls"
+	"context"
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 )
 
-const (
-	clusterSize = 3
-	loopback    = "127.0.0.1"
-)
+const clusterSize = 3
 
 // cluster runs the member processes, with the flags that kubeadm sets.
 type cluster struct {
+	*testbed
 	command []string
-	dir     string
-	tls     *tls.Config
-	members [clusterSize]*member
-	crashes chan error // receives the first unexpected exit
-
-	mu     sync.Mutex // orders start and close
-	closed bool
+	members []*member
 }
 
 type member struct {
@@ -41,33 +26,16 @@ type member struct {
 	process                          *process
 }
 
-type process struct {
-	*os.Process
-	stopping atomic.Bool
-	exited   chan struct{}
-}
-
-func newCluster(command []string, parent string, firstPort int) (*cluster, error) {
-	var addresses [2 * clusterSize]string
+func newCluster(t *testbed, namePrefix string, size int, command []string) (c *cluster, err error) {
+	addresses := make([]string, 2*size)
 	for i := range addresses {
-		addresses[i] = net.JoinHostPort(loopback, strconv.Itoa(firstPort+i))
-		listener, err := net.Listen("tcp", addresses[i])
-		if err != nil {
-			return nil, fmt.Errorf("%w; choose another --port", err)
+		if addresses[i], err = t.freeAddress(); err != nil {
+			return nil, err
 		}
-		listener.Close()
 	}
-	dir, err := os.MkdirTemp(parent, "production-")
-	if err != nil {
-		return nil, err
-	}
-	c := &cluster{command: command, dir: dir, crashes: make(chan error, 1)}
+	c = &cluster{testbed: t, command: command, members: make([]*member, size)}
 	for i := range c.members {
-		c.members[i] = &member{name: "m" + strconv.Itoa(i), clientAddress: addresses[i], peerAddress: addresses[clusterSize+i]}
-	}
-	if c.tls, err = createCertificates(dir); err != nil {
-		c.close()
-		return nil, err
+		c.members[i] = &member{name: namePrefix + strconv.Itoa(i), clientAddress: addresses[i], peerAddress: addresses[size+i]}
 	}
 	return c, nil
 }
@@ -76,7 +44,12 @@ func (m *member) clientURL() string { return "https://" + m.clientAddress }
 
 func (m *member) peerURL() string { return "https://" + m.peerAddress }
 
-func (c *cluster) path(name string) string { return filepath.Join(c.dir, name) }
+func clientURLs(members []*member) (urls []string) {
+	for _, m := range members {
+		urls = append(urls, m.clientURL())
+	}
+	return urls
+}
 
 func (c *cluster) flags(m *member) []string {
 	var initial []string
@@ -106,11 +79,22 @@ func (c *cluster) flags(m *member) []string {
 
 // start launches the members together and waits until each serves a read.
 func (c *cluster) start(members ...*member) error {
+	if err := c.launchMembers(members); err != nil {
+		return err
+	}
+	return c.awaitReads(members)
+}
+
+func (c *cluster) launchMembers(members []*member) (err error) {
 	for _, m := range members {
-		if err := c.launch(m); err != nil {
+		if m.process, err = c.launch(m.name, c.command[0], c.flags(m)...); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+func (c *cluster) awaitReads(members []*member) error {
 	for _, m := range members {
 		if err := retry(20*time.Millisecond, func() error { return c.probe(m) }); err != nil {
 			return fmt.Errorf("%s is not ready: %w", m.name, err)
@@ -119,56 +103,8 @@ func (c *cluster) start(members ...*member) error {
 	return nil
 }
 
-func (c *cluster) launch(m *member) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return errors.New("the cluster is closed")
-	}
-	log, err := os.OpenFile(c.path(m.name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.Command(c.command[0], c.flags(m)...)
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	p := &process{Process: cmd.Process, exited: make(chan struct{})}
-	m.process = p
-	go func() {
-		defer close(p.exited)
-		_ = cmd.Wait() // ProcessState holds the outcome.
-		if !p.stopping.Load() {
-			select {
-			case c.crashes <- fmt.Errorf("%s exited unexpectedly: %s", m.name, cmd.ProcessState):
-			default:
-			}
-		}
-	}()
-	return nil
-}
-
-func (m *member) stop(signal syscall.Signal) error {
-	m.process.stopping.Store(true)
-	if err := m.process.Signal(signal); err != nil {
-		return err
-	}
-	select {
-	case <-m.process.exited:
-		return nil
-	case <-time.After(waitTimeout):
-		return fmt.Errorf("%s did not exit within %s", m.name, waitTimeout)
-	}
-}
-
 func (c *cluster) connect(members ...*member) (*clientv3.Client, error) {
-	config := clientv3.Config{TLS: c.tls, Logger: zap.NewNop()}
-	for _, m := range members {
-		config.Endpoints = append(config.Endpoints, m.clientURL())
-	}
-	return clientv3.New(config)
+	return c.dial(clientURLs(members)...)
 }
 
 // probe makes a linearizable read on a new connection. It checks the port first, to avoid gRPC's reconnect backoff.
@@ -187,30 +123,22 @@ func (c *cluster) probe(m *member) error {
 	return err
 }
 
-func (c *cluster) logTails() string {
-	var tails []string
-	for _, m := range c.members {
-		if log, err := os.ReadFile(c.path(m.name + ".log")); err == nil {
-			lines := strings.Split(strings.TrimSpace(string(log)), "\n")
-			for _, line := range lines[max(0, len(lines)-10):] {
-				tails = append(tails, m.name+": "+line)
+// findLeader returns the same member twice for a cluster of one.
+func (c *cluster) findLeader(client *clientv3.Client) (leader, follower *member, err error) {
+	err = retry(100*time.Millisecond, func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+		defer cancel()
+		for i, m := range c.members {
+			status, err := client.Status(ctx, m.clientURL())
+			if err != nil {
+				return err
+			}
+			if status.Leader == status.Header.MemberId {
+				leader, follower = m, c.members[(i+1)%len(c.members)]
+				return nil
 			}
 		}
-	}
-	return strings.Join(tails, "\n")
-}
-
-// close kills the members and deletes their files.
-func (c *cluster) close() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.closed = true
-	for _, m := range c.members {
-		if m.process != nil {
-			_ = m.stop(syscall.SIGKILL) // The member may have exited already.
-		}
-	}
-	if err := os.RemoveAll(c.dir); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	}
+		return errors.New("no member is the leader")
+	})
+	return leader, follower, err
 }

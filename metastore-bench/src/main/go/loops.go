@@ -16,8 +16,8 @@ const waitTimeout = 2 * time.Minute
 
 // samples holds the outcome of an open loop. Failed requests have a latency too.
 type samples struct {
-	sortedMillis []float64
-	failures     []error
+	millis   []float64
+	failures []error
 }
 
 // openLoop starts one request at a random point of each interval, whether or not earlier ones have completed.
@@ -33,7 +33,7 @@ func openLoop(ctx context.Context, interval time.Duration, request func(n int) e
 			millis, err := timed(func() error { return request(n) })
 			mu.Lock()
 			defer mu.Unlock()
-			result.sortedMillis = append(result.sortedMillis, millis)
+			result.millis = append(result.millis, millis)
 			if err != nil {
 				result.failures = append(result.failures, err)
 			}
@@ -42,23 +42,29 @@ func openLoop(ctx context.Context, interval time.Duration, request func(n int) e
 		intervalStart = intervalStart.Add(interval)
 	}
 	inFlight.Wait()
-	slices.Sort(result.sortedMillis)
 	return result
 }
 
 func (s samples) emit(name string) {
-	count := len(s.sortedMillis)
-	emit(name+"-p50-ms", s.sortedMillis[count/2])
-	emit(name+"-p99-ms", s.sortedMillis[count*99/100])
-	emit(name+"-max-ms", s.sortedMillis[count-1])
+	emitPercentiles(name, s.millis)
 	emit(name+"-errors", float64(len(s.failures)))
+}
+
+// emitPercentiles emits nothing for an empty sample.
+func emitPercentiles(name string, millis []float64) {
+	if count := len(millis); count > 0 {
+		sorted := slices.Sorted(slices.Values(millis))
+		emit(name+"-p50-ms", sorted[count/2])
+		emit(name+"-p99-ms", sorted[count*99/100])
+		emit(name+"-max-ms", sorted[count-1])
+	}
 }
 
 func (s samples) err() error {
 	if len(s.failures) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d of %d requests failed, the first with: %w", len(s.failures), len(s.sortedMillis), s.failures[0])
+	return fmt.Errorf("%d of %d requests failed, the first with: %w", len(s.failures), len(s.millis), s.failures[0])
 }
 
 // closedLoop keeps one numbered request in flight per worker while more is true, and returns how many succeeded.
@@ -89,8 +95,12 @@ func closedLoop(workers int, more func(n int) bool, request func(n int) error) (
 
 // retry repeats the attempt until it succeeds, and returns its last error after waitTimeout.
 func retry(pause time.Duration, attempt func() error) error {
+	return retryFor(waitTimeout, pause, attempt)
+}
+
+func retryFor(timeout, pause time.Duration, attempt func() error) error {
 	for start := time.Now(); ; time.Sleep(pause) {
-		if err := attempt(); err == nil || time.Since(start) > waitTimeout {
+		if err := attempt(); err == nil || time.Since(start) > timeout {
 			return err
 		}
 	}
@@ -100,8 +110,10 @@ func retry(pause time.Duration, attempt func() error) error {
 func timed(action func() error) (float64, error) {
 	start := time.Now()
 	err := action()
-	return float64(time.Since(start)) / float64(time.Millisecond), err
+	return inMillis(time.Since(start)), err
 }
+
+func inMillis(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // emitMean repeats the action and emits its mean duration.
 func emitMean(name string, times int, action func() error) error {

@@ -1,6 +1,7 @@
-// Command production runs one round of "metastore-bench production": it starts three members with mutual TLS, runs the
-// phases through etcd's Go client, and prints each figure as a line "name value". Arguments after the flags are the
-// server's command line. It stops its members and exits when standard input closes, so that none outlives the caller.
+// Command production is the driver of metastore-bench's production, cutover and standby commands. It starts clusters with
+// mutual TLS, runs a scenario through etcd's Go client, and prints each figure as a line "name value". Arguments after the
+// flags are the server's command line. It stops its servers and exits when standard input closes, so that none outlives
+// the caller.
 package main
 
 import (
@@ -12,25 +13,41 @@ import (
 	"os/signal"
 	"strings"
 	"syscall"
+	"time"
 )
 
 func main() {
 	dir := flag.String("dir", "", "parent of the temporary directory for data and logs")
-	port := flag.Int("port", 23800, "first of six loopback ports")
-	names := flag.String("phases", "", "comma-separated phases")
-	divisor := flag.Int("divisor", 1, "divides durations and counts")
+	port := flag.Int("port", 23800, "first loopback port")
+	name := flag.String("scenario", "production", "production, cutover or standby")
+	phases := flag.String("phases", "", "production: comma-separated phases")
+	divisor := flag.Int("divisor", 1, "production: divides durations and counts")
+	var config pairConfig
+	flag.StringVar(&config.etcd, "etcd", "etcd", "cutover, standby: the source's executable")
+	flag.IntVar(&config.sourceSize, "source-members", clusterSize, "cutover, standby: members of the source")
+	flag.IntVar(&config.standbySize, "members", clusterSize, "cutover, standby: members of the standby")
+	flag.IntVar(&config.megabytes, "megabytes", 100, "cutover, standby: initial data")
+	apiServer := flag.String("kube-apiserver", "kube-apiserver", "cutover: executable")
+	rate := flag.Int("rate", 1000, "standby: writes per second")
+	duration := flag.Duration("duration", time.Minute, "standby: duration of the load")
 	flag.Parse()
-	if flag.NArg() == 0 || *divisor < 1 {
+	config.metastore = flag.Args()
+	scenario := map[string]func(*testbed) error{
+		"production": func(t *testbed) error { return runRound(t, flag.Args(), strings.Split(*phases, ","), *divisor) },
+		"cutover":    func(t *testbed) error { return runCutover(t, config, *apiServer) },
+		"standby":    func(t *testbed) error { return measureLag(t, config, *rate, *duration) },
+	}[*name]
+	if flag.NArg() == 0 || scenario == nil || min(*divisor, *rate, config.sourceSize, config.standbySize) < 1 || *duration < time.Second {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if err := run(*dir, *port, strings.Split(*names, ","), *divisor); err != nil {
+	if err := run(*dir, *port, scenario); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(dir string, port int, names []string, divisor int) error {
+func run(dir string, port int, scenario func(*testbed) error) error {
 	interrupted := make(chan os.Signal, 1)
 	signal.Notify(interrupted, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	// Without a handler, printing to a caller that has exited would kill this process before it cleans up.
@@ -40,21 +57,21 @@ func run(dir string, port int, names []string, divisor int) error {
 		interrupted <- syscall.SIGHUP
 	}()
 
-	c, err := newCluster(flag.Args(), dir, port)
+	t, err := newTestbed(dir, port)
 	if err != nil {
 		return err
 	}
-	defer c.close()
+	defer t.close()
 	finished := make(chan error, 1)
-	go func() { finished <- runRound(c, names, divisor) }()
+	go func() { finished <- scenario(t) }()
 	select {
 	case <-interrupted:
 		return errors.New("interrupted")
-	case err = <-c.crashes:
+	case err = <-t.failures:
 	case err = <-finished:
 	}
 	if err != nil {
-		return fmt.Errorf("%w\n%s", err, c.logTails())
+		return fmt.Errorf("%w\n%s", err, t.logTails())
 	}
 	return nil
 }

@@ -20,11 +20,15 @@ type round struct {
 	divisor int
 }
 
-func runRound(c *cluster, names []string, divisor int) error {
-	if err := emitMean("bootstrap-ms", 1, func() error { return c.start(c.members[:]...) }); err != nil {
+func runRound(t *testbed, command, names []string, divisor int) error {
+	c, err := newCluster(t, "m", clusterSize, command)
+	if err != nil {
 		return err
 	}
-	client, err := c.connect(c.members[:]...)
+	if err := emitMean("bootstrap-ms", 1, func() error { return c.start(c.members...) }); err != nil {
+		return err
+	}
+	client, err := c.connect(c.members...)
 	if err != nil {
 		return err
 	}
@@ -136,7 +140,7 @@ func (r *round) restart() error {
 	for _, m := range r.cluster.members {
 		time.Sleep(r.seconds(2))
 		millis, err := timed(func() error {
-			if err := m.stop(syscall.SIGTERM); err != nil {
+			if err := m.process.stop(syscall.SIGTERM); err != nil {
 				return err
 			}
 			return r.cluster.start(m)
@@ -156,7 +160,7 @@ func (r *round) restart() error {
 func (r *round) failover() error {
 	outages := make([]float64, r.count(3))
 	for i := range outages {
-		leader, follower, err := r.findLeader()
+		leader, follower, err := r.cluster.findLeader(r.client)
 		if err != nil {
 			return err
 		}
@@ -173,25 +177,6 @@ func (r *round) failover() error {
 	return nil
 }
 
-func (r *round) findLeader() (leader, follower *member, err error) {
-	err = retry(100*time.Millisecond, func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-		defer cancel()
-		for i, m := range r.cluster.members {
-			status, err := r.client.Status(ctx, m.clientURL())
-			if err != nil {
-				return err
-			}
-			if status.Leader == status.Header.MemberId {
-				leader, follower = m, r.cluster.members[(i+1)%clusterSize]
-				return nil
-			}
-		}
-		return errors.New("no member is the leader")
-	})
-	return leader, follower, err
-}
-
 // measureOutage returns the milliseconds from killing the leader until the follower acknowledges a write.
 func (r *round) measureOutage(leader, follower *member) (float64, error) {
 	client, err := r.cluster.connect(follower)
@@ -205,7 +190,7 @@ func (r *round) measureOutage(leader, follower *member) (float64, error) {
 	}
 	return timed(func() error {
 		killed := time.Now()
-		if err := leader.stop(syscall.SIGKILL); err != nil {
+		if err := leader.process.stop(syscall.SIGKILL); err != nil {
 			return err
 		}
 		return retry(10*time.Millisecond, func() error {

@@ -19,11 +19,12 @@ type usage struct {
 
 func sampleUsage(c *cluster) usage {
 	u := usage{at: time.Now()}
+	size := float64(len(c.members))
 	for _, m := range c.members {
 		pid := m.process.Pid
 		ticks := procField(pid, "stat", ")", 11) + procField(pid, "stat", ")", 12) // user and system time
-		u.cpuMillis += ticks * cpuMillisPerTick / clusterSize
-		u.rssMiB += procField(pid, "status", "VmRSS:", 0) / 1024 / clusterSize
+		u.cpuMillis += ticks * cpuMillisPerTick / size
+		u.rssMiB += procField(pid, "status", "VmRSS:", 0) / 1024 / size
 	}
 	return u
 }
@@ -31,6 +32,14 @@ func sampleUsage(c *cluster) usage {
 func (u usage) emitSince(before usage, phase string) {
 	emit(phase+"-millicores", (u.cpuMillis-before.cpuMillis)/u.at.Sub(before.at).Seconds())
 	emit(phase+"-rss-mib", u.rssMiB)
+}
+
+// anonymousMiB returns the anonymous resident memory of the largest member, which excludes mapped files.
+func anonymousMiB(c *cluster) (largest float64) {
+	for _, m := range c.members {
+		largest = max(largest, procField(m.process.Pid, "status", "RssAnon:", 0)/1024)
+	}
+	return largest
 }
 
 // procField returns the numeric field with the given index after the last occurrence of the marker, or NaN.

@@ -4,6 +4,8 @@ import io.metastore.bench.compare.CompareCommand;
 import io.metastore.bench.compare.SmokeCommand;
 import io.metastore.bench.load.LoadCommand;
 import io.metastore.bench.production.ProductionCommand;
+import io.metastore.bench.production.CutoverCommand;
+import io.metastore.bench.production.StandbyLagCommand;
 import io.metastore.bench.report.ReportCommand;
 import io.metastore.bench.scale.ScaleCommand;
 import io.metastore.bench.workload.WorkloadCommand;
@@ -17,6 +19,8 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         subcommands = {
             ProductionCommand.class,
+            CutoverCommand.class,
+            StandbyLagCommand.class,
             LoadCommand.class,
             WorkloadCommand.class,
             CompareCommand.class,

@@ -11,8 +11,11 @@ import java.util.function.ObjDoubleConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Builds and runs the program in {@code src/main/go}, which measures one round on one cluster. */
+/** Builds and runs the program in {@code src/main/go}, which starts the servers and measures one run. */
 record GoDriver(Path executable) {
+    /** The most initial data that leaves room for the load within the quota of 8 GiB. */
+    static final int MAX_MEGABYTES = 4000;
+
     private static final Pattern FIGURE = Pattern.compile("([a-z0-9-]+) (\\d+(?:\\.\\d+)?|NaN)");
 
     /** Uses the same flags as {@code .ci/install-etcd}, so that Go reuses the packages that it compiled for etcd. */

@@ -1,4 +1,4 @@
-/** The {@code production} command: three members with mutual TLS, measured through etcd's Go client. */
+/** The commands that measure clusters with mutual TLS through etcd's Go client. */
 @NullMarked
 package io.metastore.bench.production;
 

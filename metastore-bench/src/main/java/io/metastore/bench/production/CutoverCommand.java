@@ -1,0 +1,57 @@
+package io.metastore.bench.production;
+
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code cutover}: moves a running kube-apiserver from etcd to a standby. */
+@Command(
+        name = "cutover",
+        description = "Moves a kube-apiserver under load from three etcd members to a standby of three by switching a"
+                + " TCP proxy. Verifies writes, watches and a lock, and reports the write pause. Needs Go.",
+        mixinStandardHelpOptions = true)
+public final class CutoverCommand extends DriverCommand {
+    private record Row(String figure, String label) {}
+
+    private static final List<Row> ROWS = List.of(
+            new Row("pause-ms", "Write pause, ms"),
+            new Row("fenced-ms", "From the fence until the standby is writable, ms"),
+            new Row("promote-ms", "The whole promote command, ms"),
+            new Row("pause-before-ms", "Longest pause before the promotion, ms"),
+            new Row("writes-per-s", "Writes per second before the promotion"),
+            new Row("seed-ms", "Start, seed and verification of the standby, ms"),
+            new Row("acknowledged-writes", "Acknowledged writes, all verified"),
+            new Row("failed-writes", "Failed writes"));
+
+    @Option(names = "--kube-apiserver", description = "kube-apiserver executable (default: from PATH)")
+    private @Nullable Path kubeApiServer;
+
+    @Option(names = "--megabytes", defaultValue = "100", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes;
+
+    @Override
+    int portCount() {
+        return 14;
+    }
+
+    @Override
+    int measure() throws IOException, InterruptedException {
+        requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
+        ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
+        List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
+        Map<String, String> figures = runOnce(metastore(), "-scenario=cutover", "-etcd=" + etcd().binary(),
+                "-kube-apiserver=" + apiServer.binary(), "-megabytes=" + megabytes);
+        List<List<String>> rows = ROWS.stream()
+                .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
+                .toList();
+        print(Markdown.list(notes) + "\n" + Markdown.table(List.of("Cutover", megabytes + " MB"), rows));
+        return 0;
+    }
+}

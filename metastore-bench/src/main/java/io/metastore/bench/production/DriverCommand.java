@@ -1,0 +1,140 @@
+package io.metastore.bench.production;
+
+import io.metastore.bench.cluster.Environment;
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Numbers;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The options and error handling that the commands of the {@link GoDriver} share. */
+abstract class DriverCommand implements Callable<Integer> {
+    @Spec
+    @SuppressWarnings("NullAway.Init") // set by picocli
+    private CommandSpec spec;
+
+    @Option(names = "--etcd", description = "etcd executable (default: from PATH)")
+    private @Nullable Path etcd;
+
+    @Option(names = "--metastore", description = "MetaStore launcher (default: this build's, or from PATH)")
+    private @Nullable Path metastore;
+
+    @Option(names = "--metastore-arg", description = "extra argument for MetaStore; repeatable")
+    private List<String> metastoreArguments = new ArrayList<>();
+
+    @Option(names = "--port", defaultValue = "23800", description = "first loopback port (${DEFAULT-VALUE})")
+    private int port;
+
+    @Option(
+            names = "--work-dir",
+            defaultValue = "metastore-bench-work",
+            description = "directory for temporary server data (${DEFAULT-VALUE})")
+    private Path workDir = Path.of("");
+
+    @Option(names = "--driver", description = "a prebuilt Go driver, for a machine without Go")
+    private @Nullable Path prebuiltDriver;
+
+    /**
+     * Returns the exit code.
+     *
+     * @throws IllegalArgumentException if an option is invalid
+     */
+    abstract int measure() throws IOException, InterruptedException;
+
+    /** Returns the number of consecutive ports that the driver opens. */
+    abstract int portCount();
+
+    @Override
+    public final Integer call() throws InterruptedException {
+        try {
+            requireRange("--port", port, 1, 65_536 - portCount());
+            return measure();
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+        } catch (IOException e) {
+            log("FAILED: " + e);
+            return 1;
+        }
+    }
+
+    static void requireRange(String option, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(option + " must be " + min + " to " + max + ", not " + value);
+        }
+    }
+
+    boolean hasEtcdOption() {
+        return etcd != null;
+    }
+
+    ServerProgram etcd() {
+        return ServerProgram.of(ProductionTable.ETCD, etcd, List.of(), List.of());
+    }
+
+    ServerProgram metastore() {
+        return ServerProgram.of(ProductionTable.METASTORE, metastore, ServerProgram.BUILT, metastoreArguments);
+    }
+
+    GoDriver driver() throws IOException, InterruptedException {
+        if (prebuiltDriver != null) {
+            return new GoDriver(prebuiltDriver.toAbsolutePath());
+        }
+        Path go = ServerProgram.find("go", List.of())
+                .orElseThrow(() -> new IllegalArgumentException("no program go on PATH: install Go or set --driver"));
+        log("building the Go driver");
+        return GoDriver.build(go);
+    }
+
+    /** Creates the work directory, and describes the machine and the programs. */
+    List<String> prepare(List<ServerProgram> programs) throws IOException {
+        Files.createDirectories(workDir);
+        List<String> notes = new ArrayList<>();
+        Environment.describeMachine(workDir).forEach((name, value) -> notes.add(name + ": " + value));
+        for (ServerProgram program : programs) {
+            String version = program.release().orElse(program.version());
+            notes.add((program.name() + ": " + version + " " + String.join(" ", program.extraArguments())).strip());
+        }
+        return notes;
+    }
+
+    List<String> driverArguments(ServerProgram server, String... flags) {
+        List<String> arguments = new ArrayList<>(List.of("-dir=" + workDir.toAbsolutePath(), "-port=" + port));
+        arguments.addAll(List.of(flags));
+        arguments.add(server.binary().toString());
+        arguments.addAll(server.extraArguments());
+        return arguments;
+    }
+
+    /** Runs the driver once, and returns its formatted figures by name. */
+    Map<String, String> runOnce(ServerProgram server, String... flags) throws IOException, InterruptedException {
+        Map<String, String> figures = new HashMap<>();
+        driver().run(driverArguments(server, flags), (figure, value) -> {
+            log(figure + " " + value);
+            figures.put(figure, Numbers.text(value));
+        });
+        return figures;
+    }
+
+    void print(String report) {
+        PrintWriter out = spec.commandLine().getOut();
+        out.print(report);
+        out.flush();
+    }
+
+    void log(String line) {
+        PrintWriter err = spec.commandLine().getErr();
+        err.println(line);
+        err.flush();
+    }
+}

@@ -1,0 +1,80 @@
+package io.metastore.bench.production;
+
+import io.metastore.bench.cluster.ServerProgram;
+import io.metastore.bench.measure.Markdown;
+import io.metastore.bench.measure.Numbers;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code standby}: measures how far a standby lags behind etcd under a fixed write rate. */
+@Command(
+        name = "standby",
+        description = "Writes to etcd at a fixed rate, and reports the lag and memory of its standby over time."
+                + " Needs Go.",
+        mixinStandardHelpOptions = true)
+public final class StandbyLagCommand extends DriverCommand {
+    private static final int WINDOWS = 10;
+    private static final List<String> FIGURES =
+            List.of("writes-per-s", "lag-p50-ms", "lag-p99-ms", "lag-max-ms", "anon-mib");
+    private static final List<String> COLUMNS =
+            List.of("Until second", "Writes/s", "Lag p50, ms", "Lag p99, ms", "Lag max, ms", "Anonymous memory, MiB");
+
+    @Option(names = "--rate", defaultValue = "1000", description = "writes per second (${DEFAULT-VALUE})")
+    private int rate;
+
+    @Option(names = "--seconds", defaultValue = "120", description = "duration of the load (${DEFAULT-VALUE})")
+    private int seconds;
+
+    @Option(names = "--megabytes", defaultValue = "100", description = "initial data in etcd (${DEFAULT-VALUE})")
+    private int megabytes;
+
+    @Option(names = "--members", defaultValue = "3", description = "members of the standby (${DEFAULT-VALUE})")
+    private int members;
+
+    @Option(names = "--source-members", defaultValue = "1", description = "members of etcd (${DEFAULT-VALUE})")
+    private int sourceMembers;
+
+    @Option(names = "--memory-mib", defaultValue = "256", description = "memory budget of each standby member (${DEFAULT-VALUE})")
+    private int memoryMib;
+
+    @Override
+    int portCount() {
+        return 2 * (members + sourceMembers);
+    }
+
+    @Override
+    int measure() throws IOException, InterruptedException {
+        requireRange("--rate", rate, 1, 100_000);
+        requireRange("--seconds", seconds, 1, 3600);
+        requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
+        requireRange("--members", members, 1, 7);
+        requireRange("--source-members", sourceMembers, 1, 7);
+        requireRange("--memory-mib", memoryMib, 256, 1 << 20);
+        ServerProgram standby = metastore().with("--memory-budget=" + ((long) memoryMib << 20));
+        List<String> notes = prepare(List.of(etcd(), standby));
+        notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
+        notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB");
+        Map<String, String> figures = runOnce(standby, "-scenario=standby", "-etcd=" + etcd().binary(),
+                "-source-members=" + sourceMembers, "-members=" + members, "-megabytes=" + megabytes,
+                "-rate=" + rate, "-duration=" + seconds + "s");
+        notes.add("put p99 on etcd, ms: " + figures.get("put-p99-ms"));
+        notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
+        List<List<String>> rows = new ArrayList<>();
+        for (int window = 1; window <= WINDOWS; window++) {
+            rows.add(row(Numbers.text((double) seconds * window / WINDOWS), "window-" + window, figures));
+        }
+        rows.add(row("Whole run", "all", figures));
+        print(Markdown.list(notes) + "\n" + Markdown.table(COLUMNS, rows));
+        return 0;
+    }
+
+    private static List<String> row(String label, String prefix, Map<String, String> figures) {
+        List<String> cells = new ArrayList<>(List.of(label));
+        FIGURES.forEach(figure -> cells.add(figures.getOrDefault(prefix + "-" + figure, Numbers.NOT_MEASURED)));
+        return cells;
+    }
+}

@@ -97,6 +97,11 @@ func (c *cutover) queueForLock() (err error) {
 }
 
 func (c *cutover) promoteAndSwitch() error {
+	// The full load starts only now, because on a small machine it would starve the standby's startup.
+	c.writers.fullRate.Store(true)
+	if err := c.writers.awaitMore(2); err != nil {
+		return err
+	}
 	start := time.Now()
 	if err := c.writers.awaitMore(settleWrites); err != nil {
 		return err

@@ -16,6 +16,7 @@ const (
 
 // writers create config maps, each with one request in flight. A failed request may have taken effect, so no name is reused.
 type writers struct {
+	fullRate atomic.Bool // until it is set, each writer pauses for a second between requests
 	stopping atomic.Bool
 	running  sync.WaitGroup
 
@@ -38,6 +39,9 @@ func startWriters(api *apiServer) *writers {
 			for n := 0; !w.stopping.Load(); n++ {
 				object, err := api.create(fmt.Sprintf("writer%d-%d", writer, n))
 				w.record(writer, object, err)
+				if !w.fullRate.Load() {
+					time.Sleep(time.Second)
+				}
 				<-ticks
 			}
 		})

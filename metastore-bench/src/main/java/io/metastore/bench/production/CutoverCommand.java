@@ -46,8 +46,12 @@ public final class CutoverCommand extends DriverCommand {
         requireRange("--megabytes", megabytes, 0, GoDriver.MAX_MEGABYTES);
         ServerProgram apiServer = ServerProgram.of("kube-apiserver", kubeApiServer, List.of(), List.of());
         List<String> notes = prepare(List.of(etcd(), metastore(), apiServer));
-        Map<String, String> figures = runOnce(metastore(), "-scenario=cutover", "-etcd=" + etcd().binary(),
-                "-kube-apiserver=" + apiServer.binary(), "-megabytes=" + megabytes);
+        Map<String, String> figures = runOnce(
+                metastore(),
+                "-scenario=cutover",
+                "-etcd=" + etcd().binary(),
+                "-kube-apiserver=" + apiServer.binary(),
+                "-megabytes=" + megabytes);
         List<List<String>> rows = ROWS.stream()
                 .map(row -> List.of(row.label(), figures.getOrDefault(row.figure(), Numbers.NOT_MEASURED)))
                 .toList();

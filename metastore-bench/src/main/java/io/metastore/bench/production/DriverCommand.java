@@ -121,7 +121,7 @@ abstract class DriverCommand implements Callable<Integer> {
         Map<String, String> figures = new HashMap<>();
         driver().run(driverArguments(server, flags), (figure, value) -> {
             log(figure + " " + value);
-            figures.put(figure, Numbers.text(value));
+            figures.put(figure, value == Math.rint(value) ? Numbers.format("%,.0f", value) : Numbers.text(value));
         });
         return figures;
     }

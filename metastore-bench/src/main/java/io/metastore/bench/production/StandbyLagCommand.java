@@ -38,7 +38,10 @@ public final class StandbyLagCommand extends DriverCommand {
     @Option(names = "--source-members", defaultValue = "1", description = "members of etcd (${DEFAULT-VALUE})")
     private int sourceMembers;
 
-    @Option(names = "--memory-mib", defaultValue = "256", description = "memory budget of each standby member (${DEFAULT-VALUE})")
+    @Option(
+            names = "--memory-mib",
+            defaultValue = "256",
+            description = "memory budget of each standby member (${DEFAULT-VALUE})")
     private int memoryMib;
 
     @Override
@@ -58,9 +61,15 @@ public final class StandbyLagCommand extends DriverCommand {
         List<String> notes = prepare(List.of(etcd(), standby));
         notes.add("members: " + sourceMembers + " of etcd, " + members + " of the standby");
         notes.add("load: " + rate + " writes per second on top of " + megabytes + " MB");
-        Map<String, String> figures = runOnce(standby, "-scenario=standby", "-etcd=" + etcd().binary(),
-                "-source-members=" + sourceMembers, "-members=" + members, "-megabytes=" + megabytes,
-                "-rate=" + rate, "-duration=" + seconds + "s");
+        Map<String, String> figures = runOnce(
+                standby,
+                "-scenario=standby",
+                "-etcd=" + etcd().binary(),
+                "-source-members=" + sourceMembers,
+                "-members=" + members,
+                "-megabytes=" + megabytes,
+                "-rate=" + rate,
+                "-duration=" + seconds + "s");
         notes.add("put p99 on etcd, ms: " + figures.get("put-p99-ms"));
         notes.add("CPU per standby member, millicores: " + figures.get("standby-millicores"));
         List<List<String>> rows = new ArrayList<>();

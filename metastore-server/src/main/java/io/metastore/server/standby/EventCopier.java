@@ -27,6 +27,7 @@ final class EventCopier {
     /** The local records that the source has yet to repeat; null once the histories are known to match. */
     private @Nullable LocalHistory overlap;
 
+    private boolean overlaps;
     private long revision;
     private long sub;
 
@@ -48,7 +49,7 @@ final class EventCopier {
             // Even if the next revision is available: up to 3.5.15, etcd drops the deletions at its compact revision.
             throw needsSnapshot("the source has compacted past revision " + localRevision);
         }
-        boolean overlaps = !afterSeed && localRevision > 1;
+        overlaps = !afterSeed && localRevision > 1;
         try (SourceWatch watch = new SourceWatch(source, overlaps ? localRevision : localRevision + 1)) {
             if (overlaps) {
                 overlap = new LocalHistory(store, localRevision);
@@ -105,6 +106,12 @@ final class EventCopier {
             if (change.getModRevision() != revision + 1) {
                 throw needsSnapshot(
                         "the source's watch went from revision " + revision + " to " + change.getModRevision());
+            }
+            if (revision == localRevision
+                    && !overlaps
+                    && source.isCompacted(revision)
+                    && !source.isCompacted(revision + 1)) {
+                throw needsSnapshot("the source compacted to revision " + (revision + 1) + " while the watch started");
             }
             confirm();
             writer.endRevision();

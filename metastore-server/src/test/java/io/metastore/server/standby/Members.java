@@ -10,6 +10,9 @@ interface Members extends AutoCloseable {
 
     void kill(int member);
 
+    /** Leaves the member's connections open but silent, if it is a process. Kill it afterwards. */
+    default void freeze(int member) {}
+
     /** Starts all members that are down, and waits until they serve. */
     void start();
 
@@ -26,6 +29,11 @@ interface Members extends AutoCloseable {
             @Override
             public void kill(int member) {
                 cluster.member(member).kill();
+            }
+
+            @Override
+            public void freeze(int member) {
+                cluster.member(member).pause();
             }
 
             @Override

@@ -42,7 +42,8 @@ class StandbyIT {
         SOURCE_MEMBER,
         STANDBY_LEADER,
         COMPACTION_PAST_STANDBY,
-        WHOLE_SOURCE
+        WHOLE_SOURCE,
+        FROZEN_SOURCE_MEMBERS
     }
 
     @TempDir
@@ -88,6 +89,16 @@ class StandbyIT {
                         IntStream.range(0, SIZE).forEach(standby::kill);
                         writes.get();
                         theirs.compact(theirs.put("permanent", "round " + round));
+                    }
+                    case FROZEN_SOURCE_MEMBERS -> {
+                        writes.get();
+                        for (int member = 0; member < SIZE; member++) {
+                            source.freeze(member);
+                            ours.awaitVerified(
+                                    Eventually.answer(Client.BOUND, () -> theirs.put("permanent", "frozen")));
+                            source.kill(member);
+                            source.start();
+                        }
                     }
                     case WHOLE_SOURCE -> {
                         IntStream.range(0, SIZE).forEach(source::kill);

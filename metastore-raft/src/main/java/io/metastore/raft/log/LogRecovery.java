@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogRecovery {
 
-    private static final int WINDOW_BYTES = 1 << 20;
+    /** Fits the CPU cache, because every byte is checksummed twice. */
+    private static final int WINDOW_BYTES = 256 << 10;
     private static final int ZERO_BYTES = 4 << 10;
 
     private final Path dir;
@@ -274,11 +275,10 @@ final class LogRecovery {
     }
 
     private static void requireIndex(long actual, long expected, Segment segment, long position) throws IOException {
-        require(
-                actual == expected,
-                segment,
-                position,
-                String.format(Locale.ROOT, "index %d where %d must be", actual, expected));
+        if (actual != expected) {
+            throw new LogDamagedException(
+                    segment.file, position, String.format(Locale.ROOT, "index %d where %d must be", actual, expected));
+        }
     }
 
     private static void require(boolean holds, Segment segment, long position, String what) throws IOException {

@@ -23,6 +23,10 @@ final class AddressShare {
         return false;
     }
 
+    boolean isPlentiful() {
+        return share.held() < share.limit() / 8;
+    }
+
     void release(Object address, long bytes) {
         add(address, -bytes);
         share.release(bytes);

@@ -1,5 +1,6 @@
 package io.metastore.server.admission;
 
+import java.util.concurrent.TimeUnit;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.memory.MemoryUse;
@@ -50,6 +51,8 @@ final class CallAdmission extends Http2FrameListenerDecorator {
     /** Calls are reserved in groups that double up to this size, so that event loops do not contend for the account. */
     private static final int GROUP_CALLS = 32;
 
+    private static final long LINGER_MILLIS = 50;
+
     /** Stream windows bound the buffered input. The connection's window only has to cover the network's latency. */
     private static final int CONNECTION_WINDOW_BYTES = 8 << 20;
 
@@ -72,6 +75,10 @@ final class CallAdmission extends Http2FrameListenerDecorator {
     private final Set<Integer> freeUrgentStreams = new HashSet<>();
     private int allowedCalls = FREE_CALLS;
     private int lastStreamId;
+    /** Whether the connection keeps the groups that it does not use. */
+    private boolean lingers;
+
+    private boolean lingerScheduled;
 
     private CallAdmission(Admission shared, Channel channel, Http2ConnectionHandler http2) {
         super(http2.decoder().frameListener());
@@ -140,6 +147,7 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         if (admitted) {
             allowedCalls += Math.min(allowedCalls, GROUP_CALLS);
         }
+        lingerIfPlentiful();
         return admitted;
     }
 
@@ -180,6 +188,27 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         if (!freeUrgentStreams.isEmpty()) {
             freeUrgentStreams.remove(streamId);
         }
+        if (!lingers) {
+            releaseSpareGroups();
+        }
+    }
+
+    /** A busy connection opens and closes a batch of calls with every read, and would contend for the account each time. */
+    private void lingerIfPlentiful() {
+        lingers = shared.calls.isPlentiful();
+        if (lingers && !lingerScheduled) {
+            lingerScheduled = true;
+            context().executor().schedule(this::stopLingering, LINGER_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void stopLingering() {
+        lingers = false;
+        lingerScheduled = false;
+        releaseSpareGroups();
+    }
+
+    private void releaseSpareGroups() {
         while (allowedCalls > FREE_CALLS) {
             int group = Math.min(allowedCalls / 2, GROUP_CALLS);
             // With hysteresis, so that a single call does not reserve and release a group each time.

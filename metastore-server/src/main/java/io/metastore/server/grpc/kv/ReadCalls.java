@@ -158,7 +158,7 @@ public final class ReadCalls {
 
     private final class RangeCall extends Read {
         private final RangeQuery query;
-        private final long startNanos = System.nanoTime();
+        private final long startNanos = answer.receivedNanos();
         private boolean isReading;
         private long readNanos;
 

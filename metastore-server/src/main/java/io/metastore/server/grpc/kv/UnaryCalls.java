@@ -95,6 +95,10 @@ public final class UnaryCalls {
             this.since = shared.slow.now();
         }
 
+        long receivedNanos() {
+            return since;
+        }
+
         Credentials credentials() {
             return Credentials.of(call, headers);
         }

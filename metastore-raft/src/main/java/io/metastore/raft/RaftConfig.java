@@ -56,7 +56,7 @@ public record RaftConfig(
         }
         if (heartbeatInterval.isNegative()
                 || heartbeatInterval.isZero()
-                || electionTimeout.compareTo(heartbeatInterval.multipliedBy(2)) < 0) {
+                || electionTimeout.compareTo(heartbeatInterval.plus(heartbeatInterval)) < 0) {
             throw new IllegalArgumentException("election timeout %s is too short for heartbeats every %s"
                     .formatted(electionTimeout, heartbeatInterval));
         }

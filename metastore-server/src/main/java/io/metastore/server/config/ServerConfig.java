@@ -382,7 +382,7 @@ public record ServerConfig(
 
     /** Returns the server-side request timeout (etcd: config.ReqTimeout). */
     public Duration requestTimeout() {
-        return REQUEST_TIMEOUT_BASE.plus(electionTimeout.multipliedBy(2));
+        return REQUEST_TIMEOUT_BASE.plus(electionTimeout).plus(electionTimeout);
     }
 
     private static long memoryBudget(TypedOptions typed) {
@@ -396,7 +396,7 @@ public record ServerConfig(
     }
 
     private static void checkTimeouts(Duration heartbeat, Duration election, List<String> problems) {
-        if (election.compareTo(heartbeat.multipliedBy(5)) < 0) {
+        if (election.toMillis() / 5 < heartbeat.toMillis()) {
             problems.add(String.format(
                     Locale.ROOT,
                     "--election-timeout[%dms] should be at least as 5 times as --heartbeat-interval[%dms]",

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class FramedInbound extends ChannelInboundHandlerAdapter implements InboundStream.Wire {
     /** A live dialer pings every few seconds. */
-    private static final long MAX_SILENT_TICKS = Duration.ofSeconds(15).dividedBy(Liveness.TICK);
+    private static final long MAX_SILENT_TICKS = Duration.ofSeconds(15).toMillis() / Liveness.TICK.toMillis();
 
     private final Channel channel;
     private final PeerListener listener;

@@ -1,6 +1,6 @@
 package io.metastore.server.config.value;
 
-import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -28,19 +28,27 @@ public final class GoDuration {
             return Optional.of(Duration.ZERO);
         }
         Matcher part = PART.matcher(text);
-        BigDecimal nanos = BigDecimal.ZERO;
+        BigInteger nanos = BigInteger.ZERO;
         int end = 0;
         while (part.find() && part.start() == end) {
             Long unit = NANOS.get(part.group(2));
             if (unit == null) {
                 return Optional.empty();
             }
-            nanos = nanos.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
+            nanos = nanos.add(times(part.group(1), unit));
             end = part.end();
         }
-        if (end == 0 || end != text.length() || nanos.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
+        if (end == 0 || end != text.length() || nanos.bitLength() >= Long.SIZE) {
             return Optional.empty();
         }
         return Optional.of(Duration.ofNanos(nanos.longValue()));
+    }
+
+    /** Rounds down, as Go does. Avoids BigDecimal, whose static initializer on JDK 25 delays every start. */
+    private static BigInteger times(String decimal, long unit) {
+        int point = decimal.indexOf('.');
+        return new BigInteger(decimal.replace(".", ""))
+                .multiply(BigInteger.valueOf(unit))
+                .divide(BigInteger.TEN.pow(point < 0 ? 0 : decimal.length() - point - 1));
     }
 }

@@ -100,7 +100,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * in whole heartbeats (etcd: server.go, minTTL).
      */
     public static long minTtlSeconds(Duration heartbeat, Duration electionTimeout) {
-        long heartbeats = 3 * electionTimeout.dividedBy(heartbeat) / 2;
+        long heartbeats = 3 * (electionTimeout.toNanos() / heartbeat.toNanos()) / 2;
         return (heartbeats * heartbeat.toMillis() + 999) / 1000;
     }
 

@@ -52,7 +52,8 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
     private int records;
     private int current;
     // Evicted records that have yet to be appended to the current segment.
-    private final byte[] evicted = new byte[WRITE_BYTES];
+    // Allocated on first use, because many members never evict.
+    private byte[] evicted = {};
     private int evictedBytes;
 
     /**
@@ -126,6 +127,9 @@ final class SpillRegion implements KeyedBytes.EvictionListener {
         if (size > MAX_RECORD_BYTES) {
             remove(hash);
             return;
+        }
+        if (evicted.length == 0) {
+            evicted = new byte[WRITE_BYTES];
         }
         if (ends[current] + evictedBytes + size > SEGMENT_BYTES || evictedBytes + size > evicted.length) {
             settle();

@@ -66,7 +66,9 @@ final class ChurnRows implements RowGroup {
         return launcher.loads(server, 1, HOT_KEYS, HOT_VALUE_BYTES);
     }
 
-    /** Overwrites large and small values, and adds a long-lived one that keeps the file around it from being deleted. */
+    /**
+     * Overwrites large and small values, and adds a long-lived value that keeps its storage file from being deleted.
+     */
     static void churn(Loads loads, int round, int hotPuts) {
         List<Request> rest = new ArrayList<>();
         rest.add(Request.put(COLD_KEYS.key(round % COLD_KEYS.count()), COLD_VALUES.random()));

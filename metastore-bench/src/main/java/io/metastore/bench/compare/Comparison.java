@@ -37,7 +37,10 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** Starts two clusters, loads the same data into both and measures scenarios on them with a {@link PairedRunner}. */
+/**
+ * Starts two clusters, loads the same data into both and measures scenarios on them with a {@link PairedRunner}. Each
+ * scenario gives one row of the report.
+ */
 final class Comparison implements AutoCloseable {
     private static final Duration COMPACT_TIMEOUT = Duration.ofMinutes(2);
 
@@ -108,7 +111,7 @@ final class Comparison implements AutoCloseable {
 
     private void warmUp(Scenario scenario, BiFunction<ServerUnderTest, Window, LoadResult> run) {
         Timing timing = scenario.timing();
-        // The first row through a client also warms up the transport, however brief that row is.
+        // A client's first scenario also warms up its transport, however brief that scenario is.
         Duration full = options.warmup(warmClients.add(scenario.client()) ? Timing.LONG : timing);
         Duration limit = warmKinds.add(scenario.kind()) ? full : full.dividedBy(3);
         Window step = new Window(scenario.inFlight(), Duration.ZERO, timing.isBrief() ? options.window(timing) : limit);

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Puts to an otherwise idle server, and puts during a long-running call.
+ * The results of a put load on an otherwise idle server, and during a long-running call.
  *
  * @param meanwhile may contain errors, because a blocked server rejects puts
  */

@@ -20,7 +20,7 @@ final class ConcurrentPutsTable {
         this.report = report;
     }
 
-    /** Adds one alternation: the baseline's result, then MetaStore's. */
+    /** Adds one pair of measurements: the baseline's result, then MetaStore's. */
     void add(List<ConcurrentPuts> pair) {
         etcd.add(pair.get(0));
         ours.add(pair.get(1));
@@ -43,7 +43,7 @@ final class ConcurrentPutsTable {
         report.add(new MeasureRow(id, what, spread(etcd, of), spread(ours, of), goal));
     }
 
-    /** Adds MetaStore's ratio to the baseline in the same alternation. */
+    /** Adds MetaStore's ratio to the baseline in the same pair of measurements. */
     void addRatio(String what, ToDoubleFunction<ConcurrentPuts> of, Goal goal) {
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < ours.size(); i++) {

@@ -14,7 +14,7 @@ final class DefragRows implements RowGroup {
     private static final int VALUE_BYTES = 1_000;
     private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
     private static final Duration LIMIT = Duration.ofMinutes(9);
-    /** Each alternation takes minutes. */
+    /** Few, because measuring both servers once takes minutes. */
     private static final int MAX_ALTERNATIONS = 3;
 
     @Override

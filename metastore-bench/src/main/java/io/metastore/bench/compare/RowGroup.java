@@ -4,7 +4,7 @@ import io.metastore.bench.cluster.ServerLauncher;
 import java.util.List;
 import java.util.Set;
 
-/** Rows that are measured on the same servers. */
+/** A group of report rows that are measured on the same servers. */
 interface RowGroup {
     List<String> ids();
 

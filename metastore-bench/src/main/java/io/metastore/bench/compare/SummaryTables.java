@@ -81,7 +81,7 @@ final class SummaryTables {
         return section("Sweep", List.of("option/state", "100 B", "4 KB", "64 KB"), lines);
     }
 
-    /** Groups the rows with the prefix by all but the last segment of their ID, and then by that segment. */
+    /** Groups the rows whose ID has the prefix: first by the ID without its last segment, then by that segment. */
     private static Map<String, Map<String, WindowRow>> pivot(List<WindowRow> rows, String prefix) {
         Map<String, Map<String, WindowRow>> lines = new LinkedHashMap<>();
         for (WindowRow row : rows) {

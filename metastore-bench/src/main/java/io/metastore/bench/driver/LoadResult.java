@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The result of one window. Latency is per operation, or per event in a watch load. */
+/** The result of one measurement period. Latency is per operation, or per event in a watch load. */
 public record LoadResult(
         String name,
         long operations,

@@ -1,6 +1,6 @@
 package io.metastore.bench.driver;
 
-/** Sleeps between polls on the driving thread. */
+/** Sleeps between polls on the thread that controls the benchmark run. */
 public final class Pause {
     private Pause() {}
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.function.LongSupplier;
 
-/** Shows a progress bar on a terminal and periodic lines elsewhere. Driving thread only. */
+/** Shows a progress bar on a terminal and periodic lines elsewhere. Confined to the thread that controls the run. */
 public final class Progress {
     /** Set by the launcher script, because not every JDK can tell whether standard error is a terminal. */
     private static final String TERMINAL = "metastore.bench.terminal";

@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Records throughput, latency and server CPU in short intervals. Driving thread only. */
+/** Records throughput, latency and server CPU in short intervals. Confined to the thread that controls the run. */
 final class Timeline {
     private static final Duration MIN_INTERVAL = Duration.ofMillis(200);
     /** The interval for a run of unknown duration. */

@@ -15,7 +15,7 @@ public record Window(int inFlight, Duration lead, Duration length) {
         }
     }
 
-    /** Runs the lead and then the measurement. Errors during the lead count too. */
+    /** Runs the unmeasured lead-in load and then the measurement. An error during the lead-in fails the measurement. */
     public LoadResult measure(Function<Plan, LoadResult> run) {
         if (lead.isZero()) {
             return run.apply(plan(length));

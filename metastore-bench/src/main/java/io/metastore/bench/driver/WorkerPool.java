@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The load engine: runs one script on each worker, once. A run starts with nothing in flight and lasts until the last
  * operation has completed, so a short run of slow operations is not biased by partial ones.
  *
- * <p>The public methods are for the driving thread. All others run in the client's serial context.
+ * <p>The public methods are for the thread that controls the run. All others run in the client's serial context.
  */
 public final class WorkerPool {
     /** The time allowed after the planned end for operations that are in flight or overdue. */
@@ -53,7 +53,7 @@ public final class WorkerPool {
         return this;
     }
 
-    /** Polls the condition on the driving thread, and starts no more operations once it is false. */
+    /** Polls the condition on the thread that controls the run, and starts no more operations once it is false. */
     public WorkerPool whileTrue(BooleanSupplier keepGoing, Duration interval) {
         condition = keepGoing;
         pollInterval = interval;

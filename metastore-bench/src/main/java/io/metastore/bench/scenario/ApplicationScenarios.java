@@ -14,7 +14,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The access patterns of typical etcd applications, on data that has a history. Each runs through both clients. */
+/**
+ * The access patterns of typical etcd applications, on data that has a history. Each runs through our own client and
+ * through jetcd.
+ */
 final class ApplicationScenarios {
     private static final int SERVICES = 100;
     private static final int PENDING_ITEMS = 100;

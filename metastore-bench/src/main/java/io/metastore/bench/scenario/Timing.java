@@ -6,7 +6,7 @@ public enum Timing {
     LONG(4, 1, 24),
     SMALL_REQUESTS(1, 0.1, 15),
     APPLICATION(0.6, 0.05, 4),
-    /** One operation can outlast the window, so a lead would double the time. */
+    /** One operation can outlast the measurement window, so an unmeasured lead-in would double the time. */
     BULK(0.6, 0, 3),
     SWEEP(0.2, 0.02, 3);
 
@@ -20,7 +20,10 @@ public enum Timing {
         this.warmup = warmup;
     }
 
-    /** A brief scenario stops warming up once the JIT compilers are idle, and by default repeats no alternation. */
+    /**
+     * A brief scenario stops warming up once the JIT compilers are idle, and by default does not repeat a measurement
+     * that other processes disturbed.
+     */
     public boolean isBrief() {
         return this != LONG;
     }

@@ -20,7 +20,10 @@ import java.util.SplittableRandom;
 final class Mixed {
     /** The variants of the workload. */
     enum Mode {
-        /** As published: a range reads the whole prefix, which grows with every put. A faster server has more to read. */
+        /**
+         * As in axfor/MetaStore: a range reads the whole prefix, which grows with every put. A faster server has more
+         * to read.
+         */
         EXACT,
         /** Keys are reused and ranges have a limit, so the work per operation stays constant. */
         CAPPED,

@@ -66,7 +66,8 @@ public final class DirectoryLock implements AutoCloseable {
                 channel.close();
             }
         } finally {
-            HELD.remove(file, this); // only after the close, which would release the next owner's lock
+            // Do this only after closing the channel, because a later close would release the next owner's lock.
+            HELD.remove(file, this);
         }
     }
 }

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  */
 public interface Proposal {
 
-    /** Any term. */
+    /** The expected term of a proposal that may be appended in any term. */
     long ANY_TERM = -1;
 
     /** The payload, from position to limit. Must not be empty or change once proposed. */

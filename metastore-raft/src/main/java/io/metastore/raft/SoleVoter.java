@@ -60,11 +60,13 @@ public final class SoleVoter {
             checks.run(log);
             if (checks.isOutdated(log)) {
                 log.reset(checks.snapshotIndex()
-                        + 1); // now, so that the next start does not discard the appended entries
+                        // Reset the log now. Otherwise the next start would discard it with the entries appended below.
+                        + 1);
             }
             long last = log.lastIndex();
             if (last == 0 && config.voters().equals(List.of(config.memberId()))) {
-                return; // killed between its first vote and its first entry: it starts as the sole voter anyway
+                // The member was killed between its first vote and its first entry. It starts as the sole voter anyway.
+                return;
             }
             if (last == 0) {
                 throw emptyLogError(config);

@@ -126,7 +126,8 @@ final class LogIndex {
         Segment oldest = oldestFirst.next();
         while (oldestFirst.hasNext()) {
             Segment following = oldestFirst.next();
-            // Recovery would treat its start as the log's first index, which later frames can only advance.
+            // Recovery takes the start of the oldest segment as the log's first index, and later frames can only
+            // advance that.
             if (following.startIndex() > first) {
                 break;
             }

@@ -166,7 +166,8 @@ final class SegmentSupply {
         if (Files.exists(segment.file)) {
             disk.rename(segment.file, file);
         } else {
-            disk.forceDirectory(dir); // it was renamed before, perhaps not durably
+            // An earlier attempt renamed the file, but may not have fsynced the directory.
+            disk.forceDirectory(dir);
         }
         if (free.size() < MAX_FREE_FILES) {
             free.addLast(file);

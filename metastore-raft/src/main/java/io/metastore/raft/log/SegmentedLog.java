@@ -268,7 +268,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
 
     private boolean isDurable(long index, long term) {
-        // In this order: the term is written first.
+        // Read the term before the durable index. An append updates them in the same order.
         long newest = lastTerm;
         if (newest < term || durable.lastIndex() < index) {
             return false;
@@ -456,7 +456,7 @@ public final class SegmentedLog implements AutoCloseable {
 
     private void change(Change change) throws IOException {
         writing.lock();
-        writingSince = System.nanoTime() | 1; // never 0
+        writingSince = System.nanoTime() | 1; // never 0, which means idle
         try {
             changeAlone(change);
         } finally {

@@ -107,7 +107,8 @@ public final class ApplyLoop extends StateMachineAdapter {
                     lastTerm = entry.term();
                 }
 
-                if (lastTerm > 0) { // otherwise all of them are already applied
+                // The term is 0 if all entries of the batch were already applied.
+                if (lastTerm > 0) {
                     log.awaitDurable(applied, lastTerm);
                 }
                 if (!batch.isEmpty()) {

@@ -40,7 +40,7 @@ public final class StartChecks {
         return new StartChecks(dir, machine);
     }
 
-    /** Whether there must be a log. */
+    /** Whether the member has run before, so that its log must exist. */
     public boolean hasHistory() {
         return vote != null || snapshot != null || appliedIndex > 0;
     }

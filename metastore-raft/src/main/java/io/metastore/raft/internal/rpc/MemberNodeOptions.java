@@ -80,7 +80,10 @@ public final class MemberNodeOptions extends NodeOptions {
         return commits;
     }
 
-    /** While this is true, a response could block, and is not handled on the transport's thread. */
+    /**
+     * Sets the check for a locked replicator. While it is true, handling a response could block, so responses are not
+     * handled on the transport's thread.
+     */
     public void setReplicatorBusy(BooleanSupplier busy) {
         replicatorBusy = busy;
     }

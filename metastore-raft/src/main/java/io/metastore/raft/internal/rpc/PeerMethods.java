@@ -61,7 +61,7 @@ public final class PeerMethods {
             try {
                 complete.writeTo(CodedOutputStream.newInstance(bytes, 0, length));
             } catch (IOException e) {
-                throw new UncheckedIOException(e); // an array of the right size
+                throw new UncheckedIOException(e); // cannot happen: the array has the right size
             }
             if (sealed) {
                 ByteBuffer.wrap(bytes).putInt(length, crc(bytes, length));

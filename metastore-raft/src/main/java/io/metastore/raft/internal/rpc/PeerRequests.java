@@ -247,10 +247,11 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         onDisconnect.run();
         if (closed != null && !closed.inOrder.isIdle()) {
             try {
-                // The queued requests of a dead leader restart the election timer, so report it again after them.
+                // The queued requests of a dead leader restart the election timer, so report the leader as down again
+                // after them.
                 closed.inOrder.execute(() -> down.forEach(failover::memberDown));
             } catch (RejectedExecutionException e) {
-                // The next refused connection reports it too.
+                // The next refused connection also reports the peer as down.
             }
         }
     }
@@ -261,7 +262,7 @@ public final class PeerRequests implements PeerTransport.Service, AutoCloseable 
         try {
             executor.execute(() -> node.resumeReplication(PeerIds.of(member)));
         } catch (RejectedExecutionException e) {
-            // jraft's timer does the same later.
+            // jraft's own timer resumes the replication later.
         }
     }
 

@@ -185,7 +185,7 @@ public final class TransportRpcClient implements RpcClient {
         }
     }
 
-    /** Makes jraft close the snapshot and send the latest one. */
+    /** Builds a rejection that makes jraft close the snapshot and send the latest one. */
     private static InstallSnapshotResponse rejectionOf(InstallSnapshotRequest install) {
         return InstallSnapshotResponse.newBuilder()
                 .setTerm(install.getTerm())
@@ -267,7 +267,9 @@ public final class TransportRpcClient implements RpcClient {
                         response,
                         () -> run(() -> {
                             callback.complete(response, failure);
-                            progress.snapshotSent(member); // now, because jraft may already be sending the next
+                            // Record the end of this transfer now, because jraft may already be sending the next
+                            // snapshot.
+                            progress.snapshotSent(member);
                         }));
             } else {
                 callback.complete(response, failure);

@@ -22,7 +22,7 @@ public final class ReplayPrefetcher implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplayPrefetcher.class);
 
     private static final int THREADS = 4;
-    /** The apply thread would reach closer entries first. */
+    /** Entries closer than this to the applied index are not prefetched: the apply thread would reach them first. */
     static final int MIN_DISTANCE = 16;
 
     static final int MAX_DISTANCE = 256;
@@ -82,7 +82,8 @@ public final class ReplayPrefetcher implements AutoCloseable {
 
     private void prefetch(long index) {
         try {
-            long following = log.bytesAfter(index); // first, so that an append cannot hide a large entry
+            // Read this size first, so that a concurrent append cannot make the entry look smaller than it is.
+            long following = log.bytesAfter(index);
             if (index <= applied || log.bytesAfter(index - 1) - following > MAX_ENTRY_BYTES) {
                 return;
             }

@@ -167,7 +167,8 @@ public final class JraftLogStorage implements LogStorage {
             }
             log.append(entries.get(0).getId().getIndex(), records);
             if (soleVoter) {
-                recent.clear(); // only learners could need these entries
+                // Skip the cache: with a sole voter, only learners could need these entries.
+                recent.clear();
             } else {
                 entries.forEach(recent::add);
             }

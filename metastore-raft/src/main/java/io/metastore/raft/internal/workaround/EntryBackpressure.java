@@ -54,7 +54,7 @@ public final class EntryBackpressure {
             }
             return awaited != 0;
         } catch (IllegalStateException stopped) {
-            return false; // jraft reports this itself
+            return false; // jraft itself rejects requests to a stopped node
         }
     }
 }

@@ -20,7 +20,7 @@ public final class MissingReplicatorWatchdog implements Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(MissingReplicatorWatchdog.class);
 
-    /** In election timeouts. jraft normally retries within one. */
+    /** How many election timeouts a follower may go without an RPC. jraft normally retries within one. */
     private static final int TIMEOUT_TICKS = 4;
 
     private final NodeImpl node;

@@ -169,7 +169,10 @@ public final class PatchedNode extends NodeImpl {
         }
     }
 
-    /** Runs the handler of a request if it will not block: the lock is free, and no vote or old entry is on the path. */
+    /**
+     * Runs the handler of a request if it will not block: the node lock is free, and the request requires neither
+     * persisting a new term nor reading an old entry.
+     */
     public boolean tryFollow(AppendEntriesRequest request, Runnable handler) {
         if (!initialized || !writeLock.tryLock()) {
             return false;

@@ -20,7 +20,10 @@ final class ReplicatorInternals {
     private final Field state = field(Replicator.class, "state");
     private final Method block = method(Replicator.class, "block", long.class, int.class);
 
-    /** The state alone is not enough: a failed heartbeat changes it without sending anything. */
+    /**
+     * Whether the replicator waits for no response, timer or entry. Its state field alone does not show this, because a
+     * failed heartbeat changes the field without sending anything.
+     */
     boolean isStalled(Replicator replicator) {
         boolean awaitsResponse = !((Collection<?>) get(inflights, replicator)).isEmpty();
         boolean pauses = get(blockTimer, replicator) != null;

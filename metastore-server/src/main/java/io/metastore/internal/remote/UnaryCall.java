@@ -189,7 +189,10 @@ final class UnaryCall<Q, R> {
         }
     }
 
-    /** gRPC reports a failed connect and a broken connection alike. Only after the latter was there a stream. */
+    /**
+     * Records whether the call got an HTTP/2 stream. gRPC reports a failed connect and a broken connection alike, but
+     * only in the second case can the request have been sent.
+     */
     private static final class StreamWitness extends ClientStreamTracer.Factory {
         private volatile boolean hadStream;
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * length prefix. Until then the stream's window stays closed, so the client waits. Confined to the event loop.
  */
 final class CallInput {
-    /** The charge for an open call covers smaller messages. */
+    /** Smaller messages need no reservation: the fixed amount of memory reserved for each open call covers them. */
     private static final int LEAST_BYTES = 4 << 10;
 
     /** A write is held as frames, as a message, as a log entry and in replication. */
@@ -30,7 +30,7 @@ final class CallInput {
     /** A sender has to advance by this much to count as making progress. */
     private static final int PROGRESS_BYTES = 512 << 10;
 
-    /** A compressed lock name or candidate of this size is taken to be small. */
+    /** A compressed Lock or Campaign request up to this size is assumed to be small after decompression too. */
     private static final int SHORT_NAME_BYTES = 256;
 
     /** How long a call holds a message. */
@@ -163,7 +163,10 @@ final class CallInput {
         }
     }
 
-    /** Lets the rest of the request arrive in one round trip. A stream would keep the larger window for good. */
+    /**
+     * Enlarges a unary call's flow-control window, so that the rest of its request arrives in one round trip. A
+     * streaming call would keep the larger window permanently.
+     */
     private void openWindow() throws Http2Exception {
         if (kind == Kind.UNARY && !ended && missingBytes > shared.streamWindowBytes()) {
             connection.flowControl().incrementWindowSize(stream, (int) missingBytes);
@@ -209,7 +212,8 @@ final class CallInput {
         }
         bufferedBytes = bytes;
         if (bytes > 0 && heldBack == null && !recountScheduled) {
-            recountScheduled = true; // gRPC does not report when it consumes them
+            // Poll, because gRPC does not report when it consumes buffered bytes.
+            recountScheduled = true;
             var unused = connection.context().executor().schedule(this::recount, 1, TimeUnit.SECONDS);
         }
     }

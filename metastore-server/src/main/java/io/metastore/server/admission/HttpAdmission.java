@@ -2,12 +2,17 @@ package io.metastore.server.admission;
 
 import io.netty.channel.Channel;
 
-/** Charges the HTTP requests of one HTTP/2 connection to the shares of gRPC calls. Confined to its event loop. */
+/**
+ * Counts the HTTP requests of one HTTP/2 connection against the same memory limits as gRPC calls. Confined to the
+ * connection's event loop.
+ */
 public final class HttpAdmission {
-    /** Browsers and most proxies open at most 100 per connection. */
+    /** The limit on concurrent requests. Browsers and most proxies open at most 100 per connection. */
     public static final int MAX_REQUESTS = 1000;
 
-    /** Health checks keep working while other clients hold all memory. */
+    /**
+     * This many requests need no memory reservation, so that health checks work while other clients hold all memory.
+     */
     private static final int FREE_REQUESTS = 8;
 
     private final Admission shared;

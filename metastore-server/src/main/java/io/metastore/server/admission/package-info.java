@@ -1,4 +1,4 @@
-/** Admits network clients' calls and requests against the memory account. */
+/** Admission control: limits the memory that the calls and requests of network clients use. */
 @NullMarked
 package io.metastore.server.admission;
 

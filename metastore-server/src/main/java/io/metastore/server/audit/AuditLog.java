@@ -45,7 +45,7 @@ public final class AuditLog implements AutoCloseable {
     /** The most lines in one batch: about one polling interval at full load. */
     private static final int LINES_PER_WRITE = 20_000;
 
-    /** Large enough for the notes of a typical call. */
+    /** Large enough for the encoded audit record of a typical call. */
     private static final int ONE_CALL_BYTES = 256;
 
     private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();

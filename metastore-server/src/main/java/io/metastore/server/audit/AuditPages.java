@@ -10,12 +10,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A size-bounded, non-blocking queue of audit notes, with many producers and one consumer.
- * <p>Each thread maps to a slot, shared with few others, that holds a partly filled page. A
- * producer takes the page exclusively, appends to it and puts it back. If the slot is empty,
- * because the writer or another producer has the page, it starts a new one. If the page is full or
- * the slot has been refilled, it queues the page with the full ones. Lines are therefore ordered
- * within a thread, but only roughly across threads.
+ * A size-bounded, non-blocking queue of encoded audit records ({@link AuditNotes}), with many producers and one
+ * consumer. <p>Each thread maps to a slot, shared with few others, that holds a partly filled page. A producer takes
+ * the page exclusively, appends to it and puts it back. If the slot is empty, because the writer or another producer
+ * has the page, it starts a new one. If the page is full or the slot has been refilled, it queues the page with the
+ * full ones. Lines are therefore ordered within a thread, but only roughly across threads.
  */
 final class AuditPages {
     /** A power of two. */

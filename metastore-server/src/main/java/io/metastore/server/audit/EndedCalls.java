@@ -5,9 +5,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.ObjLongConsumer;
 
 /**
- * The calls completed in one event loop iteration, which share one timestamp. Each is encoded
- * immediately, while its request is in the CPU cache, into a reused buffer of a few KiB. The notes
- * are queued together at the end of the iteration. Confined to the event loop.
+ * The calls completed in one event loop iteration, which share one timestamp. Each is encoded immediately, while its
+ * request is in the CPU cache, into a reused buffer of a few KiB. The encoded records ({@link AuditNotes}) are queued
+ * together at the end of the iteration. Confined to the event loop.
  */
 final class EndedCalls implements Runnable {
     /** After this many calls in one iteration, the notes are queued early and the clock is read again. */

@@ -247,7 +247,10 @@ final class LineBuffer {
         }
     }
 
-    /** Each term sets the high bit of the bytes that it is named for. Only such a byte carries into the next. */
+    /**
+     * Whether none of eight packed bytes needs escaping. Each variable has the high bit set in the bytes of the kind
+     * that it names. Only such a byte carries into the next.
+     */
     private static boolean isPlain(long eight) {
         long control = eight - ' ' * EACH;
         long deleteAndAbove = eight | (eight + EACH);

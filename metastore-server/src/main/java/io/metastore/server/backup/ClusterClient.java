@@ -152,7 +152,7 @@ public final class ClusterClient implements AutoCloseable {
                             .getToken());
         } catch (StatusRuntimeException refusal) {
             if (is(refusal, EtcdError.AUTH_NOT_ENABLED)) {
-                return channel; // as in etcd's clients
+                return channel; // auth is disabled; etcd's clients also continue without a token
             }
             throw refusal;
         }

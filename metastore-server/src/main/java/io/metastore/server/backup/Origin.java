@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The point of an earlier history from which a member was restored. Continuous backup copies it into every chain.
+ * The point of an earlier history from which a member was restored. Continuous backup copies it into the backup
+ * directory.
  *
  * @param index the applied index in the earlier history, with {@code term} as its term
  * @param revision the restored revision, before any bump

@@ -23,7 +23,7 @@ final class EngineSettings {
         if (tuning.writeBufferBytes() > 0) {
             writeBuffers = tuning.writeBufferBytes();
             requireMebibyte(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers);
-            // Every write needs cached index and filter blocks.
+            // Leave a quarter for the block cache: every write needs cached index and filter blocks.
             requireAtMost(Flag.STORAGE_WRITE_BUFFER_BYTES, writeBuffers, shareBytes / 4 * 3, shareBytes);
         }
         long maxJobs = defaults.backgroundJobs() + shareBytes / SHARE_PER_EXTRA_JOB;

@@ -33,7 +33,7 @@ final class MemoryEngineSwitch {
         if (hasRocksState(data) && (DependencyCheck.hasRocksDb() || !RaftNode.hasTakenPart(data.raft()))) {
             LOG.info("loading the rocksdb state into the memory storage engine dir={}", data.state());
             engine.restore(data.state());
-            // The backup of a full member exceeds the share a little, and must still restore.
+            // The backup of a full member slightly exceeds the engine's memory limit, and must still restore.
             if (engine.heapBytes() > shareBytes + shareBytes / 2) {
                 throw new EngineException("the data in " + data.state() + " needs " + engine.heapBytes()
                         + " bytes, but the memory storage engine has " + shareBytes

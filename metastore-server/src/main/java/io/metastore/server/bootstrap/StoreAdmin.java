@@ -87,7 +87,8 @@ public final class StoreAdmin {
             compact();
             members.forEach(StoreAdmin::defragment);
             catchUp();
-            clearAlarms(); // a full member raises NOSPACE again until its space is free
+            // Clear the alarms last, because a full member raises NOSPACE again until its space is free.
+            clearAlarms();
         }
     }
 

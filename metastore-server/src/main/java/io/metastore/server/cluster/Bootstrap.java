@@ -43,7 +43,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     public static Bootstrap of(ServerConfig config, DataDirectory data, PeerDialer dialer) throws StartException {
         InitialCluster cluster = told(config, data);
         if (data.isFounded()) {
-            // The flags count only until the member list is committed; etcd ignores them from here on too.
+            // The --initial-* flags matter only until the member list is committed. etcd also ignores them after that.
             Identity identity = Identity.read(data);
             if (data.isLost()) {
                 throw dataIsGone(identity.memberId());

@@ -101,7 +101,10 @@ public final class ClusterPeers {
         return network;
     }
 
-    /** The flag has the current address of a member that moved, unless it is left at its default. */
+    /**
+     * Includes --initial-advertise-peer-urls unless it has its default, because it has the current address of a member
+     * that moved.
+     */
     private static List<URI> advertisedUrls(ServerConfig config, Bootstrap bootstrap) {
         URI unset = URI.create(Flag.INITIAL_ADVERTISE_PEER_URLS.defaultValue());
         List<URI> urls = Stream.concat(

@@ -66,7 +66,8 @@ public final class InboundPartitionDetector {
             sinceNanos = now;
         } else if (now - sinceNanos >= timeoutNanos && handOver.getAsBoolean()) {
             LOG.warn("other members cannot call this leader; transferring leadership members={}", silent);
-            // Back off: if they cannot connect to any peer, leadership returns, and each attempt stalls writes.
+            // Back off: if the followers cannot connect to any peer, leadership returns here, and each transfer stalls
+            // writes.
             timeoutNanos = Math.min(2 * timeoutNanos, MAX_TIMEOUT.toNanos());
             sinceNanos = now;
         }

@@ -12,7 +12,10 @@ import org.slf4j.LoggerFactory;
 /** On the leader: reconciles the Raft configuration with the member list. Confined to the maintenance thread. */
 public final class MembershipKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipKeeper.class);
-    /** Raft closes a lag of this size itself while promoting a learner. */
+    /**
+     * A learner within this many entries of the leader counts as caught up. Raft replicates the rest during its
+     * promotion.
+     */
     private static final long CLOSE_ENTRIES = 1000;
 
     private final RaftNode raft;

@@ -41,7 +41,8 @@ final class ReconfigChecks {
         if (members.find(id).map(Member::learner).orElse(false)) {
             return null; // no voter is removed
         }
-        List<Member> voters = voters(); // an unknown ID is reported only if a voter could be removed
+        // The quorum checks also run for an unknown ID, so their errors take precedence over "member not found".
+        List<Member> voters = voters();
         List<Member> rest = voters.stream().filter(voter -> voter.id() != id).toList();
         if (rest.stream().filter(Member::hasStarted).count() < rest.size() / 2 + 1) {
             return EtcdError.MEMBER_NOT_ENOUGH_STARTED;

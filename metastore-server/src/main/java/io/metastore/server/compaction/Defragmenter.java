@@ -38,7 +38,8 @@ public final class Defragmenter implements SpaceReclaimer.Store {
      * @throws DiskSpaceException if the files could not be rewritten; the quota is still freed
      */
     public void defragment() throws IOException, InterruptedException {
-        raft.truncateLog(); // rewriting files needs free space
+        // Truncate the log first, because rewriting the state's files needs free space.
+        raft.truncateLog();
         awaitCompaction();
         try {
             state.defragment();

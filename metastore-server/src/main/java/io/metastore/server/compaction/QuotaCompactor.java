@@ -66,7 +66,10 @@ public final class QuotaCompactor {
     private final Executor executor;
     private final LongSupplier nanoTime;
     private final AtomicReference<@Nullable Pass> running = new AtomicReference<>();
-    /** Rises with the live data, so that a store that is mostly live is not compacted at every write. */
+    /**
+     * The level that triggers a compaction. It rises with the live data, so that a store that is mostly live is not
+     * compacted at every write.
+     */
     private volatile double startLevel = START_LEVEL;
 
     private volatile long notBeforeNanos;

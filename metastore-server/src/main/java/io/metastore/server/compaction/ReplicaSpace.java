@@ -67,7 +67,7 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
 
     @Override
     public long compactedRevision() {
-        // A standby has no history to give up, because it compacts only with its source.
+        // Report all history as compacted on a standby, which compacts only when its source cluster does.
         return state.standby().getActive()
                 ? revision()
                 : Math.max(0, state.store().compactedRevision());
@@ -79,7 +79,7 @@ public final class ReplicaSpace implements QuotaCompactor.Store {
                 CompactionRequest.newBuilder().setRevision(revision).build()));
     }
 
-    /** Rewrites no files; {@link SpaceReclaimer} does that when it pays. */
+    /** Frees the quota without rewriting files. {@link SpaceReclaimer} rewrites them once they hold enough garbage. */
     @Override
     public void freeQuota() throws IOException, InterruptedException {
         defragmenter.awaitCompaction();

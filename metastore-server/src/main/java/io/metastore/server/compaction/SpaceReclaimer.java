@@ -18,7 +18,10 @@ public final class SpaceReclaimer {
     public static final Duration INTERVAL = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
-    /** A key's current value is stored twice if it is small, so files without garbage reach a factor of two. */
+    /**
+     * The tolerated ratio of file size to data size. A small current value is stored twice, so even files without
+     * garbage reach a ratio of two.
+     */
     private static final int MAX_AMPLIFICATION = 3;
 
     private static final long SLACK_BYTES = 64L << 20;

@@ -112,7 +112,10 @@ public final class DataDirectory implements AutoCloseable {
         return !Files.exists(member.resolve(IDENTITY)) && EtcdGuard.hasEtcdData(member);
     }
 
-    /** A new member would serve an empty store where the operator expects data. */
+    /**
+     * Refuses a directory with other data, in which a new member would serve an empty store where the operator expects
+     * data.
+     */
     private static void requireNoOtherData(Path directory, Path member) throws StartException {
         if (EtcdGuard.hasEtcdData(member)) {
             throw new StartException(
@@ -126,7 +129,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Earlier releases copied a snapshot of the memory engine into the state, and created an empty database beside it. */
+    /**
+     * Refuses a state that an earlier release emptied when the storage engine changed. That release copied the memory
+     * engine's snapshot into the state directory, and created an empty database beside it.
+     */
     private static void requireNotEmptied(Path state) throws StartException {
         if (Files.exists(state.resolve("memory.dump"))) {
             throw new StartException(

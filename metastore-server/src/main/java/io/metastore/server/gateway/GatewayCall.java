@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class GatewayCall extends ClientCall.Listener<InputStream> {
     /** Reading from the client pauses when this many bytes are buffered for a service that is not ready. */
     private static final int MAX_WAITING_BYTES = 64 << 10;
-    /** A message's JSON is seldom more than twice as long, and two thirds more for base64. */
+    /** The base size of a JSON buffer. Twice the message size is added, which its JSON seldom exceeds. */
     private static final int FIRST_BUFFER_BYTES = 256;
 
     private enum State {

@@ -32,7 +32,7 @@ final class ResponseMemory {
     private final long maxBytes;
     private final MemoryAccount.Share share;
 
-    /** The part of the share that JSON responses hold. */
+    /** The memory that all JSON responses currently hold. */
     private final AtomicLong taken = new AtomicLong();
 
     ResponseMemory(MemoryAccount account) {
@@ -77,11 +77,11 @@ final class ResponseMemory {
     /** Adds to a response's charge and returns the sum. */
     private long take(long before, long more) {
         long bytes = before + more;
-        long limit = Math.min(maxBytes, Integer.MAX_VALUE); // JSON is one buffer
+        long limit = Math.min(maxBytes, Integer.MAX_VALUE); // the JSON must fit in one buffer
         if (bytes > limit) {
             throw new ResponseTooLargeException(bytes, limit);
         }
-        // The call has already waited for its turn, and releases that reservation when it closes.
+        // Do not wait for memory: the gRPC call already did, and releases its own reservation when it closes.
         share.charge(more);
         if (taken.addAndGet(more) > maxBytes) {
             give(more);

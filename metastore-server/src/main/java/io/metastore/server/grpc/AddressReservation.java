@@ -68,7 +68,7 @@ public final class AddressReservation implements AutoCloseable {
 
     private static void checkSocketFile(UnixDomainSocketAddress file) throws IOException {
         if (ListenSocket.socketExists(file.getPath())) {
-            return; // the listener replaces it
+            return; // the listener replaces a stale socket file
         }
         try (SocketChannel socket = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             socket.bind(file);

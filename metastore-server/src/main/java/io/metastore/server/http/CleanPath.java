@@ -16,7 +16,8 @@ final class CleanPath {
      */
     static String of(String path) {
         if (path.equals("/v3")) {
-            return "/v3/"; // the root of a subtree
+            // Go redirects a subtree's root to the path with a slash
+            return "/v3/";
         }
         if (!path.contains("//") && !path.contains("/.")) {
             return path;

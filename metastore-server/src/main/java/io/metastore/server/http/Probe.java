@@ -44,7 +44,7 @@ record Probe(String type, List<Check> checks, boolean whole) {
      */
     record Report(boolean passed, String lines) {}
 
-    /** Runs all but the excluded checks; a single check is not excluded. */
+    /** Runs all but the excluded checks. Exclusions do not apply if the URL names a single check. */
     CompletableFuture<Report> run(Health health, Set<String> excluded) {
         List<Check> wanted = checks.stream()
                 .filter(check -> !whole || !excluded.contains(check.checkName()))

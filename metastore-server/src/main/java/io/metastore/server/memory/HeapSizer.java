@@ -78,7 +78,8 @@ public final class HeapSizer {
         excess = Math.max(0, excess + recent - TOLERATED_COLLECTIONS);
         boolean quiet = completesQuietWindow(recent);
         if (largeRequest.getAsBoolean()) {
-            // Pauses grow with the live set: start no full GC, and let one that the JVM starts be the last.
+            // GC pauses grow with the live data. Start no full GC, and if the JVM starts one, let it grow the heap
+            // enough to avoid another.
             heap.setSpacious(true);
             return;
         }

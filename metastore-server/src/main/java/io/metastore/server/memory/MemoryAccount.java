@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Accounts for the memory that clients make a member hold. All {@linkplain MemoryUse uses} draw on one capacity.
  *
- * <p>Two overdrafts guarantee progress. Each use always gets a small floor, or one request or response. Resident state
- * is admitted regardless of the requests and responses in flight, whose successors then wait longer. Thread-safe.
+ * <p>To guarantee progress, the capacity can be exceeded in two ways. Each use always gets a small minimum, or one
+ * request or response. Long-lived state, such as watches, is admitted regardless of the requests and responses in
+ * flight; later ones then wait longer. Thread-safe.
  */
 public final class MemoryAccount {
     private static final Logger LOG = LoggerFactory.getLogger(MemoryAccount.class);

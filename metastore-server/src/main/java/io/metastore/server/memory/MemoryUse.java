@@ -14,12 +14,12 @@ public enum MemoryUse {
     RESPONSES(Kind.OUTBOUND, 8),
     EVENTS(Kind.OUTBOUND, 6);
 
-    /** Uses with a common ceiling. */
+    /** A group of memory uses that share one limit. */
     enum Kind {
         /** Heap that is held for as long as a client likes, so waiting for it is pointless. */
         RESIDENT(8),
         INBOUND(6),
-        /** Direct buffers. The ceiling leaves the rest of them to peers and small calls. */
+        /** Direct buffers for responses. The limit leaves some direct memory for peers and small calls. */
         OUTBOUND(10);
 
         final int sixteenths;
@@ -31,7 +31,7 @@ public enum MemoryUse {
 
     final Kind kind;
 
-    /** The limit, in sixteenths of the account. It keeps one use from starving the others. */
+    /** The limit, in sixteenths of the {@link MemoryAccount}. It keeps one use from starving the others. */
     final int sixteenths;
 
     MemoryUse(Kind kind, int sixteenths) {

@@ -87,7 +87,7 @@ public final class RequestMetrics {
      * Records a completed Range.
      *
      * @param nanos total latency
-     * @param readNanos time after the read gate opened; negative if the request failed earlier
+     * @param readNanos time after the wait for the read index; negative if the request failed earlier
      */
     public void ranged(boolean success, long nanos, long readNanos) {
         if (readNanos >= 0) {

@@ -13,7 +13,10 @@ final class InboundStream {
 
     /** Every client of a follower can have a lease renewal pending while the leader stalls. */
     private static final int MAX_UNANSWERED_CALLS = 1 << 18;
-    /** The caller counts a request against its limit until the response arrives. */
+    /**
+     * The response to a larger request is never delayed for batching, because the peer counts the request against its
+     * in-flight limit until the response arrives.
+     */
     private static final int MAX_DEFERRED_REQUEST_BYTES = 64 << 10;
 
     /** The protocol's side of the connection. Thread-safe. */

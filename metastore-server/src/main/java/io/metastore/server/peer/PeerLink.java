@@ -199,7 +199,8 @@ final class PeerLink implements AutoCloseable {
         if (up) {
             traffic.disconnected();
         } else if (!ended.isEmpty()) {
-            traffic.notSent(1); // callers check for a connection before sending
+            // Count the failed attempt here. Callers check for a connection first, so no send would fail.
+            traffic.notSent(1);
         }
         // An immediate attempt reveals whether the peer has exited.
         long pause = up && System.nanoTime() - sinceNanos > MAX_PAUSE_NANOS

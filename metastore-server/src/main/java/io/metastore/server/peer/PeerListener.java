@@ -201,7 +201,10 @@ final class PeerListener implements AutoCloseable {
         }
     }
 
-    /** Whether the cluster expects a new member at this address. A stale address names a member that has served. */
+    /**
+     * Whether the caller expects a new member at this address. If its address were only stale, it would name a member
+     * that has served before.
+     */
     private boolean isForSuccessor(PeerHeaders headers) {
         return headers.clusterId() == clusterId
                 && headers.to() != self

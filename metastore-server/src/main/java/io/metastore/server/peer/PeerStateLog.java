@@ -32,7 +32,7 @@ final class PeerStateLog {
         return description == null ? "stream closed with status " + status.getCode() : description;
     }
 
-    /** The message joins two of etcd's. Bitnami's start script waits for the second. */
+    /** Logs a message that joins two of etcd's messages. Bitnami's start script waits for the second one. */
     void connected(URI url, String protocol) {
         causes.clear();
         LOG.info(

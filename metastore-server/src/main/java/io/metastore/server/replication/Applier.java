@@ -142,9 +142,10 @@ public final class Applier implements ReplicatedStateMachine {
             }
             since = slow.executed(since, commands);
             if (entry.index() < last.index() && state.isBatchLarge()) {
-                // Staging is slower than a commit between entries.
+                // Commit between entries. A larger batch would be written in chunks with undo data, which is slower.
                 commit(entry);
-                respond(answers, forwarded); // the next entry may take long
+                // Respond now, because applying the next entry may take long.
+                respond(answers, forwarded);
                 answers.clear();
                 forwarded = null;
                 since = slow.now();
@@ -226,7 +227,7 @@ public final class Applier implements ReplicatedStateMachine {
         return outcomes;
     }
 
-    /** Responses that each fit in memory may not fit together. */
+    /** Limits the total size of a batch's responses, which may each fit in memory but not all together. */
     private Outcome withinBounds(Outcome outcome) {
         if (!(outcome instanceof Outcome.Applied applied)) {
             return outcome;

@@ -10,7 +10,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Compares the local revision with probes of the source's, to measure the lag and release linearizable reads. Thread-safe. */
+/**
+ * Compares a standby's revision with periodic reads of its source cluster's revision, to measure the lag and to unblock
+ * linearizable reads. Thread-safe.
+ */
 final class Lag {
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(200);
     private static final int MAX_PENDING = 4096;

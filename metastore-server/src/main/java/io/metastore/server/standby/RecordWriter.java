@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/** Packs records into steps. A unit that must be atomic but exceeds a step goes through the spool. Not thread-safe. */
+/**
+ * Packs key changes from the source cluster into Raft commands (steps). A unit of changes that must be atomic but
+ * exceeds one step is collected in replicated temporary storage first. Not thread-safe.
+ */
 final class RecordWriter {
     /** Counted for each record, so that many small ones do not fill the heap. */
     private static final int RECORD_OVERHEAD_BYTES = 64;
@@ -55,7 +58,7 @@ final class RecordWriter {
         }
     }
 
-    /** Closes the open unit as the rest of a seed, and waits until it is applied. */
+    /** Closes the open unit as the last part of a {@link Seed}, and waits until it is applied. */
     void endSeed(FinishSeed.Builder seed) {
         spool();
         spooledBytes = 0;

@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the keys up to a snapshot of the source, by appending the records after the local revision. Each instance runs once.
+ * Seeds a standby: brings its keys up to a snapshot of the source cluster, by appending the records after the local
+ * revision. Each instance runs once.
  *
  * <p>The source's compaction leaves gaps in those records. Bridge records just below its compact revision make up for
  * them: a deletion for each local key that vanished, and a put for each tombstone that lost its predecessor. The seed's own
@@ -55,7 +56,8 @@ final class Seed {
     /** Throws if the snapshot contradicts the local history. Call it before copying anything from the snapshot. */
     void requireSameHistory() throws IOException {
         if (first) {
-            return; // the data is incomplete, and a hash comparison follows
+            // The initial copy is still incomplete. A hash comparison verifies it later.
+            return;
         }
         // An unfinished compaction on the source can still have records that are erased here.
         long erased = marks.finished() >= store.compactedRevision() ? 0 : store.compactedRevision();

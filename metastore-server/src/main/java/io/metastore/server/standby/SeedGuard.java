@@ -13,7 +13,10 @@ import io.metastore.api.standby.StandbyGrpc;
 import io.metastore.storage.state.StateMachine;
 import java.util.Set;
 
-/** Rejects calls until the first seed is complete: keys are missing, and so may be the users that protect the cluster. */
+/**
+ * Rejects calls until a standby has completed its initial copy of the source cluster. Until then keys are missing, and
+ * so may be the users that protect the cluster.
+ */
 public final class SeedGuard implements ServerInterceptor {
     private static final Set<String> SERVED = Set.of(
             StandbyGrpc.getStatusMethod().getFullMethodName(),
@@ -38,7 +41,10 @@ public final class SeedGuard implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    /** A seed that ran out of space continues only after the alarm is disarmed. */
+    /**
+     * Whether a call is allowed during the copy. Alarm calls are, because a copy that ran out of space continues only
+     * after NOSPACE is disarmed.
+     */
     private boolean isServed(String method) {
         return SERVED.contains(method)
                 || (state.alarms().anyActive()

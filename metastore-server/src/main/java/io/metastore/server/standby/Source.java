@@ -40,8 +40,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to one member of the source. It never fails over, because a lease list, hash or snapshot is current only
- * after a linearizable read on the same member. Thread-safe.
+ * A connection to one member of the cluster that a standby follows. It never fails over, because a lease list, hash or
+ * snapshot is current only after a linearizable read on the same member. Thread-safe.
  */
 final class Source implements AutoCloseable {
     static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);
@@ -232,7 +232,8 @@ final class Source implements AutoCloseable {
             Thread.currentThread().interrupt();
             scope.check();
         }
-        current(); // a snapshot has no cluster ID
+        // Verify the cluster ID with a read, because a snapshot has none.
+        current();
     }
 
     ClientCall<WatchRequest, WatchResponse> openWatch(ClientCall.Listener<WatchResponse> listener) {

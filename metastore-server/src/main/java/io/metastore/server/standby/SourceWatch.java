@@ -12,7 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A watch on the source's whole key space, with a bounded buffer. One thread polls it. */
+/** A standby's watch on all keys of its source cluster, with a bounded buffer. One thread polls it. */
 final class SourceWatch implements AutoCloseable {
     private static final int MAX_QUEUED_BYTES = 256 << 10;
 

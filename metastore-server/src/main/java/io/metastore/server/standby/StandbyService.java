@@ -8,7 +8,7 @@ import io.metastore.api.standby.StandbyStatusRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.server.grpc.wire.UnaryResponse;
 
-/** metastore.standby.Standby. */
+/** The gRPC service metastore.standby.Standby. */
 public final class StandbyService extends StandbyGrpc.StandbyImplBase {
     private final Standby standby;
 
@@ -22,7 +22,10 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
                 standby.status().whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
-    /** The promotion continues if the client disconnects, so that it never abandons a fence. */
+    /**
+     * The promotion continues if the client disconnects. Stopping halfway could leave writes to the source cluster
+     * blocked.
+     */
     @Override
     public void promote(PromoteRequest request, StreamObserver<PromoteResponse> client) {
         var unused = standby.promote(request)

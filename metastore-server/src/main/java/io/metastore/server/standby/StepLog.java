@@ -10,12 +10,15 @@ import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Numbers and pipelines the steps of one session. A step that does not take effect fails the session. Thread-safe. */
+/**
+ * Numbers and pipelines the Raft commands (steps) with which a standby copies its source cluster. A step that does not
+ * take effect fails the replication session. Thread-safe.
+ */
 final class StepLog {
     /** The target size of a step. */
     static final int STEP_BYTES = 128 << 10;
 
-    /** Few, so that events that arrive meanwhile share an entry. */
+    /** Few steps are in flight, so that events that arrive meanwhile share a Raft entry. */
     private static final int MAX_IN_FLIGHT = 4;
 
     private final StateMachine state;

@@ -36,7 +36,8 @@ final class PingAllowance extends Http2FrameListenerDecorator {
         }
         if (++pings > PINGS_PER_WINDOW || now - forwardedNanos >= minIntervalNanos) {
             listener.onPingRead(context, data);
-            forwardedNanos = System.nanoTime(); // not earlier than the time that gRPC recorded
+            // Read the clock again, so that this time is not earlier than the one that gRPC recorded for the ping.
+            forwardedNanos = System.nanoTime();
         }
     }
 }

@@ -101,7 +101,10 @@ final class StreamRouter extends Http2FrameListenerDecorator {
         return type != null && (GRPC.contentEquals(type) || GRPC.regionMatches(true, 0, type, 0, GRPC.length()));
     }
 
-    /** The HTTP endpoints reject such a call. */
+    /**
+     * Whether the call comes from a web origin that is not allowed. It is routed to the HTTP endpoints, which reject
+     * it.
+     */
     private boolean hasForbiddenOrigin(Http2Headers headers) {
         CharSequence origin = headers.get(HttpHeaderNames.ORIGIN);
         return origin != null && !http.permitsGrpcFrom(origin.toString());

@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/** Uses IBM's etcd-java against one server; fails at the first answer that is not etcd's. */
+/** Runs IBM's etcd-java against one server, and fails at the first response that differs from etcd's. */
 public final class Check {
     private static final ByteString ROOT = bs("clients/etcd-java/");
 
@@ -36,7 +36,7 @@ public final class Check {
     public static void main(String[] args) {
         Thread late = new Thread(() -> {
             try {
-                Thread.sleep(120_000); // the limit of the whole check
+                Thread.sleep(120_000); // the timeout of the whole check
                 fail(new AssertionError("not within 120 s"));
             } catch (InterruptedException e) {
                 // the run has ended
@@ -52,7 +52,7 @@ public final class Check {
         late.interrupt();
     }
 
-    /** Ends the process at once: the client's threads would keep it. */
+    /** Exits the process at once, because the client's threads would keep it alive. */
     private static void fail(Throwable e) {
         e.printStackTrace();
         System.err.flush();
@@ -159,7 +159,8 @@ public final class Check {
 
         try (PersistentLease kept = leases.maintain().minTtl(5).keepAliveFreq(4).start()) {
             kv.put(key("kept"), bs("x"), kept.get(10, TimeUnit.SECONDS)).sync();
-            Thread.sleep(11_000); // twice its TTL: only renewals keep it
+            // Wait twice the TTL, so that the lease survives only if it is renewed.
+            Thread.sleep(11_000);
             same(kept.getState(), LeaseState.ACTIVE);
             same(kv.get(key("kept")).sync().getCount(), 1L);
         }
@@ -180,7 +181,8 @@ public final class Check {
         long second = leases.grant(10).sync().getID();
         ByteString held = locks.lock(key("lock")).withLease(first).sync().getKey();
         var waits = locks.lock(key("lock")).withLease(second).async();
-        Thread.sleep(300); // time for a lock that is wrongly given
+        // Give the server time to grant the lock wrongly.
+        Thread.sleep(300);
         same(waits.isDone(), false);
         locks.unlock(held).sync();
         locks.unlock(waits.get(10, TimeUnit.SECONDS).getKey()).sync();
@@ -253,7 +255,7 @@ public final class Check {
             if (System.nanoTime() > end) {
                 throw new AssertionError("not within 30 s");
             }
-            Thread.sleep(50); // between two looks
+            Thread.sleep(50); // the polling interval
         }
     }
 }

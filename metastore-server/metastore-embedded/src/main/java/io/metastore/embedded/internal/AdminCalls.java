@@ -175,7 +175,7 @@ final class AdminCalls implements Admin {
         }
         Rpc slow = rpc.withTimeout(Comparators.max(rpc.timeout(), MIN_RECLAIM_TIMEOUT));
         try {
-            // Even a rejected compaction proves that this member has applied the first one.
+            // Compact again on this member. Even a rejection proves that it has applied the earlier compaction.
             Futures.await(slow.call(
                     KVGrpc.getCompactMethod(),
                     CompactionRequest.newBuilder()

@@ -88,7 +88,10 @@ public final class Join {
         }
     }
 
-    /** Otherwise a directory that was used alone would keep serving its own data. */
+    /**
+     * Rejects a data directory of another cluster. A member that once ran alone would otherwise keep serving its own
+     * data.
+     */
     private void verifyCluster(Identity stored) throws StartException {
         boolean beganAlone = ClusterIds.ofCluster(List.of(stored.memberId())) == stored.clusterId();
         try {
@@ -144,7 +147,7 @@ public final class Join {
         return found;
     }
 
-    /** A learner that never starts would block other joins. */
+    /** Undoes the MemberAdd, because a learner that never starts would block other joins. */
     private void undo(Entry self) {
         try {
             if (self.added() && storedIdentity().isEmpty()) {

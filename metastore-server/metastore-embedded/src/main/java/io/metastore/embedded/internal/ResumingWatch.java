@@ -225,7 +225,10 @@ final class ResumingWatch implements Watch, Futures.Releasable {
         rpc.runtime().retryLater(this::connect);
     }
 
-    /** The member either lags, or its cluster was restored from a backup. Resuming would then skip changes silently. */
+    /**
+     * Handles a member whose revision is lower than one seen before. Either it lags, or its cluster was restored from a
+     * backup. After a restore, resuming would skip changes silently.
+     */
     private void resumeUnlessRestored() {
         disconnect();
         rpc.call(

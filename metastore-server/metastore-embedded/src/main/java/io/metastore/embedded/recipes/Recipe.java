@@ -33,7 +33,7 @@ public abstract sealed class Recipe implements AutoCloseable
     private static final int PAGE_SIZE = 500;
     private static final long MIN_PAUSE_MILLIS = 50;
     private static final long MAX_PAUSE_MILLIS = 500;
-    /** Longer, because members rate-limit wrong passwords by address. */
+    /** The pause after a configuration error. It is long because members rate-limit wrong passwords by address. */
     private static final long MISCONFIGURED_PAUSE_MILLIS = 5000;
 
     private final String key;

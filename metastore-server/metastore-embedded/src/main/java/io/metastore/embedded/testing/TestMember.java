@@ -19,7 +19,7 @@ public final class TestMember {
     private final URI clientEndpoint;
     private final URI peerEndpoint;
     private volatile @Nullable LocalMember run;
-    /** Members can connect to each other only if they have the same number. */
+    /** The network partition of this member. Members can connect to each other only if they have the same number. */
     private volatile int partition;
 
     TestMember(TestCluster cluster, String name, Path dataDir, URI clientEndpoint, URI peerEndpoint) {

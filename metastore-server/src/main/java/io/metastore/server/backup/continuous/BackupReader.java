@@ -25,7 +25,8 @@ record BackupReader(List<Location> directories, int timeline, Progress progress,
         try {
             return task.run(new History(catalog, timeline));
         } catch (History.AmbiguousException | StoreUnavailableException failure) {
-            throw failure; // corruption in one history must not select the other
+            // Do not retry without corrupt files: that could silently select another timeline.
+            throw failure;
         } catch (IOException failure) {
             Catalog verified = Catalog.read(directories, true, progress);
             List<String> found = verified.problems().stream()

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The chains and timelines in a set of backup, member or chain directories. */
+/** Lists the {@link Chain}s and {@link Timeline}s in a set of backup, member or chain directories. */
 final class Catalog {
     private static final int CHAIN_DEPTH = 2;
 
@@ -123,7 +123,10 @@ final class Catalog {
         return current;
     }
 
-    /** Clusters can share a backup directory, and the restore of one must not hide the others. */
+    /**
+     * Whether two timelines may belong to one cluster's history. Clusters can share a backup directory, and the restore
+     * of one must not hide the others.
+     */
     private boolean mayBeRelated(Timeline restored, Timeline other) throws IOException {
         return restored.clusterId() == other.clusterId()
                 || parentOf(restored).isEmpty()

@@ -13,11 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The contents of a chain directory. */
+/**
+ * A chain: one directory of a member's backup, with full snapshots and an unbroken sequence of {@link Increment}s,
+ * which are files of log entries.
+ */
 final class Chain {
     /** Names the newest increment. It sorts first, so that a copy of a live backup reads it before the increments. */
     static final String HEAD = "00-head";
-    /** Holds the member's {@link Origin}. A chain that has it must have a head. */
+    /** The file that holds the member's {@link Origin}. A chain that has it must also have a {@link #HEAD} file. */
     static final String ORIGIN = "00-origin";
 
     private final Location directory;
@@ -35,7 +38,7 @@ final class Chain {
         this.directory = directory;
     }
 
-    /** Reads little more than the names. */
+    /** Reads the chain mostly from its file names, without verifying the contents. */
     static Chain read(Location directory) throws IOException {
         return read(directory, false, Progress.none());
     }
@@ -65,7 +68,7 @@ final class Chain {
         return directory;
     }
 
-    /** More than one only if files are corrupt or missing. */
+    /** The runs of consecutive increments. There is more than one only if files are corrupt or missing. */
     List<LogRange> ranges() {
         return ranges;
     }
@@ -88,7 +91,7 @@ final class Chain {
         return writtenRevision;
     }
 
-    /** The time in the head, or 0. */
+    /** The time in the {@link #HEAD} file, or 0. */
     long writtenMillis() {
         return writtenMillis;
     }
@@ -204,7 +207,7 @@ final class Chain {
         }
     }
 
-    /** A missing empty increment leaves no gap. */
+    /** Whether two increments are contiguous. They still are if only an empty increment between them is missing. */
     private static boolean follows(Increment next, Increment previous, boolean compareFooters) throws IOException {
         return (!compareFooters && next.sequence() == previous.sequence() + 1)
                 || next.start().equals(previous.end());

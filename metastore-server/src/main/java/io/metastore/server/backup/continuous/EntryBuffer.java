@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Passes entries from the apply thread to the backup thread. When full, it ends the chain instead of blocking. */
+/**
+ * Passes entries from the apply thread to the backup thread. When full, it drops entries instead of blocking, and the
+ * backup must start a new {@link Chain}.
+ */
 final class EntryBuffer implements EntryListener {
     private static final int ENTRY_OVERHEAD_BYTES = 160;
     /** Keeps each fsync short, because entries queue up meanwhile. */

@@ -7,7 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
-/** The part of a backup that a command may use: the current or named timeline, and its ancestors up to their forks. */
+/**
+ * The part of a backup that a command may use: the current or named {@link Timeline}, and those that it was restored
+ * from, each up to the restored point.
+ */
 final class History {
     /** Stands for a timeline number if the operator names none. */
     static final int CURRENT = 0;
@@ -27,7 +30,7 @@ final class History {
     private final Catalog catalog;
     private final boolean named;
     private final List<Timeline> tips;
-    /** The tips, followed by their ancestors. */
+    /** The selected timelines, followed by their ancestors. */
     private final List<Part> parts = new ArrayList<>();
 
     History(Catalog catalog, int timeline) throws IOException {

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the buffered entries as increments, and starts a new chain after any entry is lost. */
+/**
+ * Writes the buffered log entries to {@link Increment} files, and starts a new {@link Chain} after any entry is lost.
+ */
 final class IncrementLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(IncrementLoop.class);
     private static final long SEED_POLL_MILLIS = 20;
@@ -93,7 +95,8 @@ final class IncrementLoop implements Runnable {
             chain = resumption.chain();
             resuming = false;
             if (chain == null && stopped.getCount() == 0 && buffer.lastIndex() == first.index()) {
-                return; // a failed start has nothing to add
+                // The member stopped before it applied any entry, so there is nothing to back up.
+                return;
             }
             if (chain == null && resumption.start().index() > first.index()) {
                 interruptions.incrementAndGet();
@@ -125,7 +128,9 @@ final class IncrementLoop implements Runnable {
         }
     }
 
-    /** A standby's states before the end of its first seed must not be restorable. */
+    /**
+     * On a standby, waits for the initial copy of the source cluster, because earlier states must not be restorable.
+     */
     private @Nullable Position beginAfterSeed() throws InterruptedException {
         buffer.end("the standby is not seeded");
         while (awaitsSeed.getAsBoolean()) {

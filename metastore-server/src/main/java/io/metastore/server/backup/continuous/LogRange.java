@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Consecutive increments. Lookups are binary searches, which read only a few files. */
+/** Consecutive {@link Increment} files of a backup. Lookups are binary searches, which read only a few files. */
 record LogRange(List<Increment> increments, long clusterId, Position start, Position end) {
 
     static LogRange of(List<Increment> increments) throws IOException {

@@ -4,7 +4,7 @@ import io.metastore.server.backup.store.Location;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The chain that a member is writing. One thread adds increments and another adds snapshots. */
+/** The backup {@link Chain} that a member is writing. One thread adds increments and another adds snapshots. */
 final class OpenChain {
     private final Location directory;
     private final Position start;

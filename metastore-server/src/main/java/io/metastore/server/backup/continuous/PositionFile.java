@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the end of the latest increment in the data directory, so that it is rolled back together with the state. It
+ * Records the last backed-up log position in the data directory, so that it is rolled back together with the state. It
  * needs no fsync: a stale, torn or missing file matches no chain, which costs at most a snapshot.
  */
 final class PositionFile {

@@ -15,7 +15,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Reads and verifies increments ahead of their use, in bounded memory, to hide the latency of object storage. */
+/**
+ * Reads and verifies {@link Increment} files ahead of their use, in bounded memory, to hide the latency of object
+ * storage.
+ */
 final class ReadAhead implements AutoCloseable {
     private static final int THREADS = 8;
 

@@ -30,7 +30,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Rebuilds past states by applying a span's entries to one of its snapshots. Each instance runs once. */
+/**
+ * Rebuilds past states by applying the log entries of a {@link Span} to one of its snapshots. Each instance runs once.
+ */
 final class Replay implements AutoCloseable {
     private static final int COMPACTION_BATCH = 10_000;
 
@@ -109,7 +111,7 @@ final class Replay implements AutoCloseable {
         Position last = point.position();
         applyUpTo(last.index());
         List<Command> commands = point.splitsEntry() ? readNextEntry() : List.of();
-        // The entry exceeds the revision, so its last command is never needed.
+        // The entry ends after the target revision, so its last command is never needed.
         for (Command command : commands.subList(0, Math.max(0, commands.size() - 1))) {
             Backup before = state.store().currentRevision() == point.revision() ? backup(last) : null;
             var unused = state.apply(command, position.index(), position.term());
@@ -208,7 +210,10 @@ final class Replay implements AutoCloseable {
                 : Stream.of(command);
     }
 
-    /** The parts take the sequence numbers of later steps, which a split entry never precedes. */
+    /**
+     * Splits a standby command into one command per revision. They take the sequence numbers of later commands, which
+     * is safe because the replay stops after a split entry.
+     */
     private static Stream<Command> singleRevisions(StandbyStep step) {
         Map<Long, List<SourceRecord>> revisions = step.getRecords().getRecordsList().stream()
                 .collect(Collectors.groupingBy(SourceRecord::getRevision, TreeMap::new, Collectors.toList()));

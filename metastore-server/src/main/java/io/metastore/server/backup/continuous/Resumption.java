@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the backup continues after a restart. Extending the previous chain saves a full snapshot.
+ * Where the backup continues after a restart. Extending the previous {@link Chain} saves a full snapshot.
  *
  * @param start the position before the first buffered entry
  * @param chain the previous chain, if the member's history passes through its end

@@ -55,7 +55,7 @@ final class Retention {
         return true;
     }
 
-    /** The order keeps a partly deleted chain from looking corrupt. */
+    /** Deletes the files in an order that keeps a partly deleted chain from looking corrupt. */
     private static void deleteChain(Location chain) throws IOException {
         chain.deleteIncomplete();
         chain.resolve(Chain.ORIGIN).delete();

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes a full snapshot for each new chain and at an interval, and applies the retention. */
+/**
+ * Writes a full snapshot for each new {@link Chain} and at an interval, and deletes files past the retention period.
+ */
 final class SnapshotLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotLoop.class);
     private static final long POLL_MILLIS = 100;

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Increments without a gap, and the snapshots among them. Every point from the first snapshot on is restorable.
+ * Backed-up log entries without a gap, and the snapshots among them. Every point from the first snapshot on is
+ * restorable.
  *
  * @param first the position of the first snapshot
  * @param times the first and last restorable time

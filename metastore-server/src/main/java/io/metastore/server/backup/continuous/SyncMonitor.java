@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 
 /** Distinguishes an idle member from a partitioned or lagging one, with periodic ReadIndex rounds. */
 final class SyncMonitor {
-    /** A longer round ends the period. An election is shorter. */
+    /** After a longer ReadIndex round, the member no longer counts as continuously in sync. An election is shorter. */
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** All entries committed before {@code nanos}, the end of the period, have been applied. */

@@ -8,7 +8,7 @@ import java.util.Optional;
 sealed interface Target {
 
     /**
-     * A target within one span.
+     * A target within one {@link Span} of the backup.
      *
      * @param position after the last entry to replay in full
      * @param revision the revision to restore

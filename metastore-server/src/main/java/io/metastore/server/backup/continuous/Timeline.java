@@ -17,8 +17,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chains of all members that applied one Raft log. A restore or a rolled-back data directory starts a new timeline.
- * Cluster IDs and indexes repeat after either, so chains are matched by the random IDs of their entries.
+ * The backup {@link Chain}s of all members that applied one Raft log. A restore or a rolled-back data directory starts
+ * a new timeline. Cluster IDs and indexes repeat after either, so chains are matched by the random IDs of their
+ * entries.
  */
 final class Timeline {
     private static final long MAX_CLOCK_SKEW_MILLIS = 60_000;
@@ -136,7 +137,10 @@ final class Timeline {
                 : Match.DIFFERENT;
     }
 
-    /** A member that is in sync with its quorum cannot lack a revision that was applied earlier. */
+    /**
+     * Whether a later position can continue this timeline. A member that is in sync with its quorum cannot lack a
+     * revision that was applied earlier.
+     */
     private boolean canPrecede(Position later, long skewMillis) {
         Position end = end();
         return end.index() <= later.index()
@@ -193,7 +197,10 @@ final class Timeline {
         return byEntryId.size() == 1 ? byEntryId.values().stream().findAny() : Optional.empty();
     }
 
-    /** A cluster that started empty replaces nothing, and neither does a copy that ran alongside the original. */
+    /**
+     * Whether this timeline began with a restore after the other one ended. A cluster that started empty replaces
+     * nothing, and neither does a copy that ran alongside the original.
+     */
     boolean replaces(Timeline other) {
         return origin.isPresent() && other.lastMillis() < firstMillis();
     }

@@ -35,7 +35,7 @@ import software.amazon.awssdk.services.s3.S3Configuration;
 final class S3Clients {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
-    /** Sockets have no write timeout. */
+    /** Bounds each request attempt, because sockets have no write timeout. */
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(2);
 
     private S3Clients() {}

@@ -139,7 +139,7 @@ final class S3Location implements Location {
         }
     }
 
-    /** The backup works without the permissions for this. */
+    /** Aborts incomplete multipart uploads. The backup also works without the permissions to do so. */
     @Override
     public void deleteIncomplete() {
         try {

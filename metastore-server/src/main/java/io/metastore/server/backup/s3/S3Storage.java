@@ -50,7 +50,10 @@ public final class S3Storage implements BackupStorage {
         return config;
     }
 
-    /** The SDK's own retries last about a second. These outlast a restart of the store. */
+    /**
+     * Sends a request, and retries for long enough to outlast a restart of the store. The SDK's own retries last about
+     * a second.
+     */
     <T> T call(Location target, Function<S3Client, T> request) throws IOException {
         long start = System.nanoTime();
         for (long pause = MIN_PAUSE_MILLIS; ; pause = Math.min(MAX_PAUSE_MILLIS, 2 * pause)) {

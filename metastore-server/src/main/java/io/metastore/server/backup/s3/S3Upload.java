@@ -19,7 +19,7 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
 final class S3Upload implements Upload {
     /** S3's minimum for every part but the last. */
     private static final int MIN_PART_BYTES = 5 << 20;
-    /** S3 allows 10,000, and the expected size is approximate. */
+    /** Fewer than the 10,000 parts that S3 allows, because the expected size is approximate. */
     private static final int PLANNED_PARTS = 9_900;
 
     private final S3Storage storage;

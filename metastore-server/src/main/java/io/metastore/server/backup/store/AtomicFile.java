@@ -14,7 +14,9 @@ import java.nio.file.StandardOpenOption;
 /** An owner-only file that is renamed into place after its fsync. */
 final class AtomicFile implements Upload {
     static final String TEMPORARY = ".tmp";
-    /** One large fsync at the end would delay those of increments and of a Raft log on the same disk. */
+    /**
+     * Bytes between fsyncs. One large fsync at the end would delay other backup files and a Raft log on the same disk.
+     */
     private static final int FORCE_BYTES = 8 << 20;
 
     private final Path file;

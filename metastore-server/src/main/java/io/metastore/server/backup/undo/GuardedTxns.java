@@ -58,7 +58,7 @@ record GuardedTxns(ClusterClient client) {
         return response.getSucceeded() ? Result.SUCCEEDED : Result.FAILED;
     }
 
-    /** Rethrows a refusal that a smaller request would get too. */
+    /** Classifies a rejected request. Rethrows the error if a smaller request would get it too. */
     private static Result reasonOf(StatusRuntimeException refusal) {
         if (ClusterClient.is(refusal, EtcdError.LEASE_NOT_FOUND)) {
             return Result.LEASE_NOT_FOUND;

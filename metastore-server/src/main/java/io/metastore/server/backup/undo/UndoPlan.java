@@ -55,7 +55,7 @@ public final class UndoPlan implements AutoCloseable {
         }
     }
 
-    /** Reports a later put. A guard cannot tell that a key was created and deleted again. */
+    /** Records a later put. A transaction's compare cannot detect that a key was created and deleted again. */
     public void laterPut(Key key) {
         if (deletedKeys != null && deletedKeys.contains(key)) {
             flush();

@@ -139,7 +139,7 @@ public final class StatsCommand {
                 .build();
         HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString(UTF_8));
         if (response.body().contains(EtcdError.AUTH_NOT_ENABLED.text())) {
-            return Optional.empty(); // as in etcd's clients
+            return Optional.empty(); // auth is disabled; etcd's clients also continue without a token
         }
         Matcher token = TOKEN.matcher(bodyOf(response));
         if (!token.find()) {

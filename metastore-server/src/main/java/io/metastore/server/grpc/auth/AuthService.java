@@ -57,9 +57,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * etcdserverpb.Auth (etcd: v3_server.go, server/auth/store.go). Changes go through the log with
- * their passwords already hashed. Everything else reads the published state after passing the read
- * gate.
+ * etcdserverpb.Auth (etcd: v3_server.go, server/auth/store.go). Changes go through the log with their passwords already
+ * hashed. Everything else is a linearizable read of the local state.
  */
 public final class AuthService extends AuthGrpc.AuthImplBase {
     private final Parts parts;
@@ -242,8 +241,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
 
     /**
-     * Fails unless the caller is an administrator. Checked after the read gate, so that a role
-     * granted just before is visible.
+     * Fails unless the caller is an administrator. The check is linearizable, so that a role granted just before is
+     * visible.
      */
     private CompletableFuture<Void> admitted(Credentials credentials) {
         return readBarrier().thenRun(() -> parts.access().requireAdmin(credentials));

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Charges users and roles, which stay on the heap, to the memory account. A change that adds to them is refused before
- * it is proposed if it does not fit. Thread-safe.
+ * Counts users and roles, which stay on the heap, against the member's memory limit. A change that adds to them is
+ * refused before it is proposed if it does not fit. Thread-safe.
  */
 public final class AuthSizeLimit implements AuthListener {
     /** The objects of a user, a role, a granted role or a permission, without their text. */

@@ -59,7 +59,7 @@ final class Logins {
     }
 
     /**
-     * Call after passing the read gate.
+     * Logs a user in. The caller must first wait for the read index, as for a linearizable read.
      * @param from the client's address; null for a non-network client
      * @param password the password's {@link Passwords#beginning}, which is retained while the login
      * waits

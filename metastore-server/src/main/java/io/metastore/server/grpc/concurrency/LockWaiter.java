@@ -68,7 +68,7 @@ final class LockWaiter {
                 .setLimit(1);
     }
 
-    /** The prefix ends in a slash, so its successor is simple. */
+    /** Returns the range end of the prefix, by replacing its final slash with the next character, '0'. */
     static ByteString endOf(ByteString prefix) {
         return prefix.substring(0, prefix.size() - 1).concat(ByteString.copyFromUtf8("0"));
     }

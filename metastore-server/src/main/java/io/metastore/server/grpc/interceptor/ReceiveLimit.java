@@ -44,7 +44,7 @@ public final class ReceiveLimit implements ServerInterceptor {
             try {
                 return messages.parse(stream);
             } catch (RuntimeException failure) {
-                @SuppressWarnings("unchecked") // none gets past the interceptor
+                @SuppressWarnings("unchecked") // the interceptor rejects every Unreadable
                 Q unreadable = (Q) (Object) new Unreadable(GrpcErrors.unreadable(type, failure));
                 return unreadable;
             }

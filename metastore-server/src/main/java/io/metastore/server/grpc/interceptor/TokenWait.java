@@ -43,8 +43,7 @@ public final class TokenWait implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        // If the read gate is open, this member has applied all tokens, so the token lookup is
-        // skipped.
+        // A leader that is the sole voter has applied all tokens, so the token lookup is skipped.
         if (!access.state().enabled() || gate.isOpen()) {
             return next.startCall(call, headers);
         }

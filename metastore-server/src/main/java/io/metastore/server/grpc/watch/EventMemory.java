@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The memory reserved for the events that one watch stream hands to its transport. Streams that wait here share one
- * copy of an event, so a fan-out needs only as many transport buffers as fit. Confined to the stream's lane.
+ * copy of an event, so a fan-out needs only as many transport buffers as fit. Confined to the stream's serial executor.
  */
 final class EventMemory {
     /** The most that small responses occupy in a transport that is not ready. */
@@ -82,7 +82,9 @@ final class EventMemory {
         }
         onGranted.run();
         if (granted > 0) {
-            expireLater(); // the events are read from history again, unless their watch is canceled first
+            // The reservation is unused until the events are reread from history. It expires in case the watch is
+            // canceled first.
+            expireLater();
         }
     }
 

@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** etcdserverpb.Watch: one {@link WatchStream} per call, on the event loop of its connection. */
 public final class WatchService implements AutoCloseable {
     /**
-     * Responses are encoded by hand: the header, then the hub's body, whose event bytes all
-     * recipients share.
+     * Responses are encoded by hand: the header, then the body from the store, whose event bytes all recipients share.
      */
     static final MethodDescriptor<Request<WatchRequest>, EncodedResponse> WATCH = WatchGrpc.getWatchMethod().toBuilder(
                     Request.marshaller(MethodType.BIDI_STREAMING, WatchRequest.getDefaultInstance()),

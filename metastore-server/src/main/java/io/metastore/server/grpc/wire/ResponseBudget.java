@@ -6,11 +6,11 @@ import io.metastore.server.memory.MemoryUse;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Charges outbound messages to the memory account. A message is copied to the transport whole, however slowly its
- * client reads. Large ones queue separately, so that they do not delay the others. Thread-safe.
+ * Reserves memory for outbound messages. A message is copied to the transport whole, however slowly its client reads.
+ * Large ones queue separately, so that they do not delay the others. Thread-safe.
  */
 public final class ResponseBudget {
-    /** The charge for an open call covers smaller messages. */
+    /** Smaller messages need no reservation: the fixed amount of memory reserved for each open call covers them. */
     public static final long LEAST_BYTES = 16 << 10;
 
     private static final long LARGE_BYTES = 2 << 20;
@@ -21,7 +21,7 @@ public final class ResponseBudget {
     private final MemoryAccount.Share large;
     private final MemoryAccount.Share others;
 
-    /** @param use the use for messages that are not large */
+    /** @param use the memory category for messages that are not large */
     public ResponseBudget(MemoryAccount account, MemoryUse use) {
         this.large = account.share(MemoryUse.LARGE_RESPONSES);
         this.others = account.share(use);

@@ -4,7 +4,7 @@ import io.metastore.server.memory.MemoryAccount;
 import io.metastore.server.memory.MemoryUse;
 import io.metastore.server.metrics.Metrics;
 
-/** Exports the memory account. */
+/** Exports metrics for the memory that clients make this member hold. */
 public final class MemoryMetrics {
     private MemoryMetrics() {}
 

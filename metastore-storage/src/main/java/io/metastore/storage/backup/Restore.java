@@ -176,7 +176,8 @@ public final class Restore {
                         throw new DamagedSnapshotException("the data is from a standby that had not finished seeding");
                     }
                 }
-                default -> {} // read later, about the former cluster, or unknown to this release
+                // Other buckets are read later, describe the former cluster, or are unknown to this release.
+                default -> {}
             }
         }
 

@@ -86,7 +86,7 @@ public final class MemoryEngine implements KvEngine {
     @Override
     public void restore(Path checkpoint) {
         Map<Bucket, PersistentTree> content = emptyTrees();
-        // The old content stays on the heap until the end. It may use a little of the remaining margin.
+        // The old content stays on the heap during the restore. Old and new together may exceed the limit by a quarter.
         long limit = Math.min(maxRestoreBytes, maxRestoreBytes + maxRestoreBytes / 4 - heapBytes());
         read(checkpoint, (bucket, key, value) -> {
             content.computeIfPresent(bucket, (id, tree) -> tree.put(key, value));

@@ -42,7 +42,7 @@ public final class Lessor {
         this(engine, null);
     }
 
-    /** Creates a lessor whose changes go into the batches of the store's writer, which may stage them. */
+    /** Creates a lessor that adds its changes to the store's write batches. A large batch may be written in chunks. */
     public static Lessor of(KvEngine engine, MvccStore store) {
         Lessor lessor = new Lessor(engine, store);
         store.writer().onStaged(lessor.keys::forgetChanges);

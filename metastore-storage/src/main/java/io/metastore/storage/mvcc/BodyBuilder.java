@@ -55,7 +55,7 @@ public final class BodyBuilder {
         return this;
     }
 
-    /** The marshaled KeyValue of a live head. */
+    /** Adds the marshaled KeyValue of a key version that is not a tombstone. */
     public BodyBuilder message(int field, Head head) {
         KeyVersion full = head.stored.full();
         return message(field, full.buffer(), full.offset(), full.keyValueLength());

@@ -12,14 +12,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures prefixes without a full scan. If both bounds of a count block have the same prefixes, so
- * do all its keys, and its stored count suffices. Within block and time limits, the reader scans
- * the blocks that contain a prefix boundary, for exact counts, and samples others for the mean
- * size.
- * <p>An unscanned block counts towards the prefixes common to all its keys. Every prefix larger
- * than a few blocks is therefore found, however many small ones exist.
- * <p>It reads at one revision, and blocks writes only while copying a few hundred counts at a time.
- * Thread-safe; may block on disk I/O.
+ * Measures prefixes without a full scan. The store keeps a key count for each block of adjacent keys. If both bounds of
+ * a block have the same prefixes, so do all its keys, and its stored count suffices. Within block and time limits, the
+ * reader scans the blocks that contain a prefix boundary, for exact counts, and samples others for the mean size. <p>An
+ * unscanned block counts towards the prefixes common to all its keys. Every prefix larger than a few blocks is
+ * therefore found, however many small ones exist. <p>It reads at one revision, and blocks writes only while copying a
+ * few hundred counts at a time. Thread-safe; may block on disk I/O.
  */
 public final class PrefixReader {
     /** The maximum blocks scanned for exact counts, and again for sizes: about a million keys in total. */
@@ -62,7 +60,8 @@ public final class PrefixReader {
         long missing = 0;
         for (int block = 0; block < blocks.size(); block++) {
             if (blocks.count(block) == 0) {
-                continue; // its keys are deleted, and it stays until a compaction
+                // All keys of the block are deleted. The empty block stays until a compaction.
+                continue;
             }
             boolean edge = levels[block] < 0;
             boolean inTime = nanoTime.getAsLong() - since < MAX_TIME.toNanos();

@@ -12,7 +12,7 @@ import io.metastore.storage.mvcc.Revision;
 import io.metastore.storage.mvcc.WriteTxn;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the source's records of one standby step, and keeps lease attachments up to date. */
+/** Applies one command's key changes from a standby's source cluster, and keeps lease attachments up to date. */
 final class RecordCopier {
     private final WriteTxn keys;
     private final Lessor leases;
@@ -80,7 +80,8 @@ final class RecordCopier {
     private void attach(long lease, Key key) {
         if (!leases.existsNow(lease)) {
             if (seeding) {
-                return; // a seed's leases precede its records, so this one is revoked
+                // When a snapshot is copied, its leases precede its keys, so this lease has been revoked.
+                return;
             }
             // Without a lease, the key would never expire after a forced promotion or a restore.
             long ttl = StandbyRows.PROVISIONAL_TTL_SECONDS;

@@ -52,7 +52,10 @@ final class StandbyStore {
         batch.put(Bucket.META, StandbyRows.stateKey(), now.toByteArray());
     }
 
-    /** Such a batch should be committed, because staging it would copy the deleted parts into an undo record. */
+    /**
+     * Whether the open batch changed a spool. Commit such a batch early: writing it in chunks would copy the deleted
+     * parts into an undo record.
+     */
     boolean hasChangedSpool() {
         return changedSpool;
     }

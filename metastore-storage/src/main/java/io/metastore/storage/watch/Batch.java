@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A published batch for the lanes: all changes after {@code from} up to {@code to}. A gap has no events,
- * and its changes must be read from the store.
+ * A published batch for the watchers' event loops: all changes after {@code from} up to {@code to}. A gap has no
+ * events, and its changes must be read from the store.
  *
  * @param gap for a gap, ranges that contain all changed keys; otherwise empty
  */

@@ -153,7 +153,10 @@ final class CatchUp {
         rangesInRound = byRange.size();
     }
 
-    /** Serves the oldest of the requests for one range. Returns false if they are all left to the scan. */
+    /**
+     * Serves the oldest of the requests for one range, by reading only that range's changes. Returns false if all
+     * requests must use the full history scan.
+     */
     private boolean serveByKey(List<Request> requests) {
         Request oldest = requests.get(0);
         List<WatchEvent> events = new ArrayList<>();

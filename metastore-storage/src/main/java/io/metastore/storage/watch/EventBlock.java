@@ -9,8 +9,8 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The encoded events of whole revisions for one response, shared by all watchers that receive them.
- * <p>The bytes are immutable. The reference count is confined to one lane.
+ * The encoded events of whole revisions for one response, shared by all watchers that receive them. <p>The bytes are
+ * immutable. The reference count is confined to one {@link Lane}.
  */
 final class EventBlock {
     /**
@@ -24,7 +24,7 @@ final class EventBlock {
     private final int bytes;
     private final byte @Nullable [] joined;
 
-    /** Lane only. */
+    /** The reference count. Confined to the lane. */
     private int holders;
 
     private EventBlock(long firstRevision, long lastRevision, byte[][] events, int bytes, boolean join) {

@@ -2,9 +2,7 @@ package io.metastore.storage.watch;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Counts the bytes in all outboxes of the hub. Thread-safe.
- */
+/** Counts the bytes of the responses that are queued for all watch streams of a member. Thread-safe. */
 final class HeldBytes {
     private final long max;
     private final AtomicLong held = new AtomicLong();

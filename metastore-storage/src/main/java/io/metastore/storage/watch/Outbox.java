@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of pending responses for one stream. It rejects events above a byte limit. A block
- * shared by several of the stream's watchers is stored and counted once. Confined to the lane.
+ * The queue of pending responses for one stream. It rejects events above a byte limit. A block shared by several of the
+ * stream's watchers is stored and counted once. Confined to the stream's {@link Lane}.
  */
 final class Outbox {
     /**
@@ -17,7 +17,7 @@ final class Outbox {
      */
     private static final int MAX_QUEUED_RESPONSES = 1_000;
 
-    /** An empty outbox takes a smaller block even if the hub is full. */
+    /** An empty outbox accepts a block below this size even if the member's limit on queued events is reached. */
     private static final int SMALL_BLOCK_BYTES = 16 << 10;
 
     private final int maxBytes;
@@ -103,7 +103,10 @@ final class Outbox {
         return block == null ? 0 : block.bytes();
     }
 
-    /** Whether the block would be accepted only because the outbox is empty, and add to a hub that is full. */
+    /**
+     * Whether the block would exceed the member's limit on queued events, and be accepted only because the outbox is
+     * empty.
+     */
     boolean wouldOverdraw(EventBlock block) {
         return block.bytes() >= SMALL_BLOCK_BYTES && replies.isEmpty() && !block.isHeld() && !held.hasRoom();
     }

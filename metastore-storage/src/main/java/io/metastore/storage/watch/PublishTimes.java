@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Records when revisions were published, in fixed memory. Events that a lagging watcher reads from history carry no
- * time of their own. The apply thread writes, and lanes read without a lock.
+ * time of their own. The apply thread writes, and event loops read without a lock.
  *
  * <p>Times are exact for the last 1,000 batches, and within 32 ms for at least the last 32 s. Older revisions get the
  * oldest known time.
@@ -29,7 +29,8 @@ final class PublishTimes {
 
     long ageNanos(long revision, long nowNanos) {
         if (revision > lastRevision) {
-            return 0; // catch-up read the revision before the hub was notified
+            // A lagging watcher read the revision from history before its time was recorded.
+            return 0;
         }
         return Math.max(0, nowNanos - (exact.covers(revision) ? exact : coarse).timeOf(revision));
     }

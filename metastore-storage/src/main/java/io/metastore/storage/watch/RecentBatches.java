@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lane's most recent batches, without gaps, for the last step of catch-up. Without them a watcher
- * would stay one batch behind under continuous writes. Confined to the lane.
+ * The most recent batches of a {@link Lane}, without gaps, for the last step of catch-up. Without them a watcher would
+ * stay one batch behind under continuous writes. Confined to the lane.
  */
 final class RecentBatches {
     /**

@@ -47,7 +47,7 @@ record StoreHistory(MvccStore store) implements WatchHistory {
         return store.changesBetween(from, to, maxRevisions, maxBytes, visitor);
     }
 
-    /** Half the limit of a read, which may be built at the same time. */
+    /** Half the memory limit of a read, because a read's response may be built at the same time. */
     @Override
     public long maxResponseBytes() {
         return store.config().maxReadBytes() / 2;

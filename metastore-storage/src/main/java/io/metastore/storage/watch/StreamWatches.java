@@ -14,9 +14,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of one stream: their IDs, request handling and pending responses.
- * <p>Confined to the stream's lane. Control responses and events are sent in order through one
- * {@link Outbox}.
+ * The watches of one stream: their IDs, request handling and pending responses. <p>Confined to the stream's event loop
+ * ({@link Lane}). Control responses and events are sent in order through one {@link Outbox}.
  */
 public final class StreamWatches {
     /**
@@ -24,7 +23,7 @@ public final class StreamWatches {
      */
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
-    /** Holds the place of the next transfer in the outbox. Never sent. */
+    /** A placeholder in the outbox for the next {@link Transfer}. Never sent. */
     private static final WatchReply TRANSFER = WatchReply.progress(WatchReply.NO_WATCH_ID, 0);
 
     private final WatchHub hub;
@@ -307,7 +306,8 @@ public final class StreamWatches {
     boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
         if (outbox.wouldOverdraw(block)
                 && !(transfer == null && subscriber.isReady() && subscriber.reserve(block.bytes()))) {
-            return false; // read again after the next drain
+            // The events are reread from history once the stream can send again.
+            return false;
         }
         if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
             return false;

@@ -16,7 +16,7 @@ import java.util.function.BiConsumer;
  * Confined to the catch-up thread.
  */
 final class Survey {
-    /** The events of one interest in the revision. */
+    /** The position and size of the revision's events that match one {@link Interest}. */
     private static final class Extent {
         final Interest interest;
         long firstSub;
@@ -65,7 +65,7 @@ final class Survey {
         });
     }
 
-    /** Reads one page. Returns true once the results are on their way to the lanes. */
+    /** Reads one page. Returns true once the results have been submitted to the watchers' event loops. */
     boolean step(WatchHistory history, int pageBytes) {
         try {
             position = history.changesBetween(

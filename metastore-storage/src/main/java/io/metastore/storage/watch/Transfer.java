@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a watcher its events of one large revision, straight from history and only as fast as the client reads. It
- * holds no events while it waits. Confined to the lane.
+ * holds no events while it waits. Confined to the stream's event loop ({@link Lane}).
  *
  * <p>The stream sends nothing else meanwhile, because etcd's Go client loses responses that arrive between fragments.
  */
@@ -93,7 +93,8 @@ final class Transfer {
     void send(EventBlock block, Revision next) {
         if (!subscriber.isReady() || !subscriber.reserve(block.bytes())) {
             nextResponseBytes = block.bytes();
-            return; // read again after the next drain
+            // The events are reread from history once the stream can send again.
+            return;
         }
         position = next;
         done = next.equals(end);

@@ -32,7 +32,7 @@ final class TransferReader {
     private final Stepper stepper;
     private final Queue<Read> reads = new ConcurrentLinkedQueue<>();
 
-    /** Responses that their lanes have not taken yet. */
+    /** The size of the responses that the streams' event loops have not taken yet. */
     private final AtomicLong inFlightBytes = new AtomicLong();
 
     TransferReader(WatchHub hub, WatchHistory history, int pageBytes, Executor executor) {
@@ -72,7 +72,7 @@ final class TransferReader {
         return true;
     }
 
-    /** Returns the task for the lane, or null if the response needs more pages. */
+    /** Returns the task for the stream's event loop, or null if the response needs more pages. */
     private @Nullable Runnable readPage(Read read) {
         Transfer transfer = read.transfer;
         Interest interest = transfer.watcher().interest();

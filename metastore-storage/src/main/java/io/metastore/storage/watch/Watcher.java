@@ -3,7 +3,7 @@ package io.metastore.storage.watch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watched range of one stream. Confined to the stream's lane.
+ * One watched range of one stream. Confined to the stream's event loop ({@link Lane}).
  *
  * <pre>
  *            create
@@ -133,7 +133,10 @@ final class Watcher {
         scans++;
     }
 
-    /** A search by key that was declined is tried again after 1, 2, 4, 8, ... scanned slices. */
+    /**
+     * Whether catch-up should try to read only the watched keys' history. If a full scan was cheaper, it tries again
+     * after 1, 2, 4, 8, ... scanned slices.
+     */
     boolean shouldSearchByKey() {
         return Integer.bitCount(scans) <= 1;
     }

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A lane's synced watchers with equal interest, and their matches in the current batch. Confined to
- * the lane.
+ * The synced watchers of one event loop that have the same range and options, and their matching events in the current
+ * batch. Confined to that event loop.
  */
 final class WatcherGroup {
     private final Interest interest;

@@ -7,8 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of the count blocks that cover a range, with their live key counts at one revision. Not
- * thread-safe.
+ * A copy of the {@link CountBlocks} that cover a range, with their live key counts at one revision. Not thread-safe.
  */
 public final class BlockCopy {
     private final long revision;

@@ -71,7 +71,10 @@ public final class KeyCounts {
     private final Set<Block> oversized = new LinkedHashSet<>();
     private final Set<Block> undersized = new LinkedHashSet<>();
     private final Deque<Block> round = new ArrayDeque<>();
-    /** The net change per block of the staged chunks. Blocks keep their bounds until it is published. */
+    /**
+     * The net change per block from the chunks of a large batch that are written but not published. Blocks keep their
+     * bounds until the batch is published.
+     */
     private Map<Block, LiveDelta> staged = new HashMap<>();
     /**
      * The number of leading {@link #undersized} blocks that were present when the compaction began.
@@ -264,7 +267,9 @@ public final class KeyCounts {
         }
     }
 
-    /** Takes over the creations and deletions of a staged chunk. They count from the next {@link #publish} on. */
+    /**
+     * Records the creations and deletions in one chunk of a large batch. They count from the next {@link #publish} on.
+     */
     public void stage(List<LiveDelta> deltas) {
         int next = 0;
         while (next < deltas.size()) {
@@ -289,7 +294,8 @@ public final class KeyCounts {
             newest = Math.max(newest, sum.revision());
         }
         staged = new HashMap<>();
-        recent = new RecentDeltas(RECENT, newest); // sums cannot be undone key by key
+        // Only per-block sums of this batch are known, so counts cannot be rolled back to an earlier revision.
+        recent = new RecentDeltas(RECENT, newest);
     }
 
     /** Splits blocks that have grown too large. The engine must hold exactly the published revision. */

@@ -127,7 +127,7 @@ public final class KeyIndex {
         }
     }
 
-    /** Apply thread: takes over a batch that is in the engine but not yet published. */
+    /** Apply thread: updates the index with a batch that is in the engine but not yet published. */
     public void apply(Collection<PendingKeys.Version> batch) {
         lock.lock();
         try {
@@ -242,7 +242,10 @@ public final class KeyIndex {
         }
     }
 
-    /** A page that was mostly garbage is always worth keeping. */
+    /**
+     * Whether to keep a loaded page. A page whose load mostly skipped tombstones is always kept, because it is
+     * expensive to reload.
+     */
     private boolean admits(IndexPage page) {
         return bytes + page.bytes() <= maxBytes || page.omitted >= page.size() || ++offers % ADMISSION_INTERVAL == 0;
     }

@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hides staged chunks from direct readers of the engine, such as backups. While a batch is staged, they share a
- * snapshot from before its first chunk. Thread-safe.
+ * Hides a partly written batch (see {@link Staging}) from direct readers of the engine, such as backups. While a batch
+ * is staged, they share a snapshot from before its first chunk. Thread-safe.
  */
 public final class CommittedRows {
     private final KvEngine engine;

@@ -85,7 +85,8 @@ public final class IndexCursor {
         boolean afterEmptyPage = pagesRead > 0 && records.isEmpty();
         IndexPage page = afterEmptyPage ? null : index.find(range, reverse, revision, mayWait);
         if (page == null) {
-            if (revision <= txn.revision()) { // the counts do not include staged keys
+            // The counts do not include the keys of a partly written batch.
+            if (revision <= txn.revision()) {
                 range = txn.counts().skipEmpty(range, reverse, revision, mayWait);
             }
             if (range.isEmpty()) {
@@ -137,7 +138,8 @@ public final class IndexCursor {
         }
         IndexPage page = index.readOnce(range, revision, (int) Math.min(keysToStream, MAX_STREAMED_PAGE_KEYS));
         if (page.omitted > page.size()) {
-            keysToStream = 0; // Mostly tombstones, which the index spares the next reader.
+            // The range is mostly tombstones. Load it into the index, so that the next reader need not scan them.
+            keysToStream = 0;
         }
         return page;
     }

@@ -16,7 +16,10 @@ public final class PendingView implements HeadSource {
     private final ReadTxn txn;
     private final PendingKeys pending;
     private final long revision;
-    /** The newest revision with records in the engine. It is above the published one once a chunk is staged. */
+    /**
+     * The newest revision with records in the engine. It is above the published one while a large batch is partly
+     * written.
+     */
     private final long storedRevision;
 
     public PendingView(ReadTxn txn, PendingKeys pending, long revision, long stagedRevision) {
@@ -62,7 +65,8 @@ public final class PendingView implements HeadSource {
             return new PublishedView(txn, revision).count(range);
         }
         if (storedRevision > published) {
-            return scanCount(range); // the counts do not include staged keys
+            // The counts do not include the keys of a partly written batch.
+            return scanCount(range);
         }
         long count = new PublishedView(txn, published).count(range);
         for (Map.Entry<Key, PendingKeys.Version> entry : pending.in(range).entrySet()) {

@@ -233,7 +233,7 @@ public final class StoreState {
     /** Saves the next start from replaying history to update the counts. */
     private void storeCounts() {
         if (!writeLock.tryLock()) {
-            return; // held by a write that Raft has abandoned
+            return; // the lock is held by a write that Raft has abandoned
         }
         try {
             EngineBatch batch = engine.newBatch();

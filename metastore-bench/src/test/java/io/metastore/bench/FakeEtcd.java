@@ -181,7 +181,7 @@ public final class FakeEtcd implements AutoCloseable {
         return state.size();
     }
 
-    /** Keys in byte order. */
+    /** Returns the keys in byte order. */
     public synchronized List<String> keyNames() {
         return state.keySet().stream().map(ByteString::toStringUtf8).toList();
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 import picocli.CommandLine;
 
-/** Released commands, flags and row IDs must not disappear. */
+/** Released commands, flags and scenario IDs must not disappear. */
 class ReleasedCommandsTest {
     private static final CommandLine ROOT = BenchMain.commandLine();
 
@@ -27,7 +27,7 @@ class ReleasedCommandsTest {
     }
 
     @Test
-    void keepsRowIds() throws IOException {
+    void keepsScenarioIds() throws IOException {
         assertThat(CommandRun.of(List.of("compare", "--list-rows")).out().lines())
                 .containsAll(Files.readAllLines(Path.of("src/test/resources/released-rows.txt")));
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class BaselineIT {
     @Test
-    void wrongResponseFailsOnlyItsRow(@TempDir Path dir) throws Exception {
+    void wrongResponseFailsOnlyItsScenario(@TempDir Path dir) throws Exception {
         Path fake = FakeEtcd.program(dir);
         CommandRun run = CommandRun.of(List.of(
                 "compare",

@@ -35,7 +35,7 @@ class CompareCommandTest {
                 .execute(all);
     }
 
-    /** Compares two fakes in short windows. */
+    /** Compares two fake servers, with short measurement periods. */
     private int compareFakes(String... arguments) throws IOException {
         List<String> all = new ArrayList<>(List.of(
                 "--etcd=" + FakeEtcd.program(dir),
@@ -52,7 +52,7 @@ class CompareCommandTest {
 
     @Test
     @Timeout(20)
-    void selectsRowsByIdPrefixAndPattern() {
+    void selectsScenariosByIdPrefixAndPattern() {
         assertThat(compare("--list-rows", "--rows=put-1,app/lock,sweep/sort/*ed/4KB"))
                 .isZero();
         assertThat(out.toString().lines())
@@ -72,7 +72,7 @@ class CompareCommandTest {
 
     @Test
     @Timeout(20)
-    void refusesAnUnknownRow() {
+    void rejectsAnUnknownScenario() {
         assertThat(compare("--rows", "put-51")).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(err.toString()).contains("no row put-51");
     }

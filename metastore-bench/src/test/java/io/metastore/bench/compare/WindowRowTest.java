@@ -45,7 +45,7 @@ class WindowRowTest {
     }
 
     @Test
-    void ratiosArePerAlternation() {
+    void ratiosAreComputedPerPairOfRuns() {
         WindowRow row = row(
                 Goal.atLeast(2),
                 Goal.atMost(0.5),
@@ -62,7 +62,7 @@ class WindowRowTest {
     }
 
     @Test
-    void cpuRatiosArePerAlternation() {
+    void cpuRatiosAreComputedPerPairOfRuns() {
         WindowRow row = row(
                 null,
                 null,
@@ -98,7 +98,7 @@ class WindowRowTest {
     }
 
     @Test
-    void eachPairOfSidesHasItsTable() {
+    void eachPairOfServersHasItsOwnTable() {
         Alternation one =
                 new Alternation(result(100, 10, 0, 0), result(90, 10, 0, 0).with(Map.of("lost", 7)));
         Report report = new Report(Map.of(), "etcd", 1);

@@ -189,7 +189,7 @@ class LoadsTest {
             byte[] value = Base64.getDecoder().decode(String.valueOf(request.get("value")));
             seen.merge(new String(key, StandardCharsets.UTF_8).substring(0, 10) + value.length, 1, Integer::sum);
             byte[] reply = "{\"header\":{}}".getBytes(StandardCharsets.UTF_8);
-            // A length of 0 makes it chunked.
+            // A length of 0 selects chunked encoding.
             exchange.sendResponseHeaders(
                     refuses.get() ? 503 : 200, requests.getAndIncrement() % 2 == 0 ? 0 : reply.length);
             exchange.getResponseBody().write(reply);

@@ -18,7 +18,7 @@ class AgreementTest {
     }
 
     @Test
-    void comparesRatiosAndNotRates() {
+    void comparesRatiosInsteadOfAbsoluteThroughput() {
         Recording earlier = run(100, Map.of("put", 200, "get", 400, "txn", 200));
         Recording onHalfTheMachine = run(50, Map.of("put", 114, "get", 150, "txn", 116));
 
@@ -34,7 +34,7 @@ class AgreementTest {
     }
 
     @Test
-    void namesTheRowsThatOneRunLacks() {
+    void listsScenariosMissingFromOneRun() {
         assertThat(Agreement.of(run(1, Map.of("put", 2, "get", 2)), run(1, Map.of("put", 2, "txn", 2))))
                 .endsWith("1 of 1 ratios are within 15 %\nIn one run only: get, txn\n");
     }

@@ -15,7 +15,7 @@ class RepetitionTest {
             Recording.begin(Profile.MOMENT, List.of(Recording.ETCD, Recording.OURS), Map.of());
     private final List<WorkloadScenario> rows = new ArrayList<>();
 
-    /** Records a row whose ratio alternates between the low and the high value. */
+    /** Records a scenario whose ratio between the two servers alternates between the low and the high value. */
     private void measured(String id, int rounds, double low, double high) {
         rows.add(new WorkloadScenario(id, "", 5));
         for (int round = 0; round < rounds; round++) {
@@ -33,7 +33,7 @@ class RepetitionTest {
     }
 
     @Test
-    void choosesTheRowWithTheHighestRelativeError() {
+    void choosesTheScenarioWithTheHighestRelativeError() {
         measured("large", 5, 15, 17);
         measured("wide", 5, 2, 3);
         measured("wider but long", 40, 2, 4);
@@ -43,14 +43,14 @@ class RepetitionTest {
     }
 
     @Test
-    void repeatsARowAfterOnlyFiveEqualRounds() {
+    void repeatsAScenarioThatHasOnlyFiveEqualRounds() {
         measured("put", 5, 2, 2);
 
         assertThat(next()).contains("put");
     }
 
     @Test
-    void stopsWhenNoRowNeedsMoreRounds() {
+    void stopsWhenNoScenarioNeedsMoreRounds() {
         measured("steady", 10, 2, 2.1);
         measured("never steady", Repetition.MAX_ROUNDS, 1, 4);
         measured("once", 1, 1, 1);

@@ -174,7 +174,7 @@ class ReportCommandTest {
     }
 
     @Test
-    void resumeKeepsMeasuredRowsAndRetriesFailedOnes() throws Exception {
+    void resumeKeepsMeasuredScenariosAndRetriesFailedOnes() throws Exception {
         Path data = dir.resolve("data");
         try (MetaStoreServer server =
                 MetaStoreServer.builder().name("report").dataDir(data).build().start()) {
@@ -200,7 +200,7 @@ class ReportCommandTest {
                 .contains("not measured: not chosen for this run", "not measured: the server was running before");
         assertThat(dir.resolve("work").toFile().list()).containsExactly("unfinished-report.json.gz");
 
-        // The recording must reproduce the report.
+        // The saved figures must reproduce the report.
         report("--from=" + dir.resolve("performance-report/figures.json.gz"), "--out=" + dir.resolve("again.md"));
         assertThat(dir.resolve("again.md")).hasSameTextualContentAs(dir.resolve("m.md"), StandardCharsets.UTF_8);
     }

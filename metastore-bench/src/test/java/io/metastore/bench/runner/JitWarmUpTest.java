@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class JitWarmUpTest {
-    /** The windows claim to last an hour, so that this JVM's own compiler does not count. */
+    /** Returns a result that claims to cover an hour, so that this JVM's own JIT time is negligible. */
     private static LoadResult compiling(long minutes) {
         Map<String, Long> threads =
                 Map.of("C2 CompilerThre", Duration.ofMinutes(minutes).toNanos());

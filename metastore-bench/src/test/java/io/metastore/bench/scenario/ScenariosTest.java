@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the default scenarios briefly, on little data, against an embedded member. */
 @Timeout(180)
 class ScenariosTest {
-    private static final double SCALE = 0.03; // Two pages of objects.
+    private static final double SCALE = 0.03; // Scales the data down to two pages of a paginated list.
 
     private MetaStoreServer server;
     private LoadTarget target;

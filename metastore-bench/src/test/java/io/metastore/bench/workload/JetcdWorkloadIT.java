@@ -67,7 +67,7 @@ class JetcdWorkloadIT {
     }
 
     @Test
-    void countsAsOurOwnClientDoes() {
+    void operationCountsMatchTheBuiltInClient() {
         assertThat(workload("W1 --workers=2 --ops=3").out())
                 .containsPattern("pair +6 ")
                 .containsPattern("put +6 ")

@@ -68,7 +68,7 @@ class RequestHeadersTest {
     }
 
     @Test
-    void aServerWithASmallTableGetsLiterals() throws Exception {
+    void serverWithASmallHpackTableGetsLiteralHeaders() throws Exception {
         RequestHeaders headers = new RequestHeaders("127.0.0.1:2379", Access.PLAIN, 0);
         server.maxHeaderTableSize(0);
         byte[] first = frame(headers, 1, "/etcdserverpb.KV/Put");

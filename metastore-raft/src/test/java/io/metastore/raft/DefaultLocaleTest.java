@@ -59,7 +59,7 @@ class DefaultLocaleTest {
     }
 
     @Test
-    void aVoteWithLostDigitsContinuesInALaterTerm() throws IOException {
+    void voteFileWithUnreadableTermDigitsYieldsAHigherTerm() throws IOException {
         String line = "vote ?? 2:1 %08x\n".formatted(crc("vote ?? 2:1"));
         Files.writeString(dir.resolve("vote"), line);
         assertThat(Vote.read(dir)).isEqualTo(new Vote(100, "0.0.0.0:0"));

@@ -102,7 +102,7 @@ class FatalErrorTest {
         corruptMarker(leader);
         group.network.cut((from, to) -> to == follower);
         group.start(follower);
-        // Evicts the marker from the leader's cache. The leader may fail before these are acknowledged.
+        // Evicts the marker entry from the leader's cache. The leader may fail before it commits these entries.
         for (int i = 0; i < 2 * RecentEntries.MAX_ENTRIES && group.fatal.isEmpty(); i++) {
             Add add = new Add(0);
             group.node(leader).propose(add);
@@ -117,7 +117,7 @@ class FatalErrorTest {
     void aCorruptEntryIsNotApplied() throws Exception {
         long follower = group.awaitFollower();
         long before = group.machine(follower).sum();
-        // Larger than the read-ahead, which startup fills.
+        // This entry keeps the marker entry out of the read-ahead buffer, which the member fills at startup.
         Add padding = new Add(0, 150_000);
         group.node(group.awaitLeader()).propose(padding);
         padding.sum.get();

@@ -143,7 +143,7 @@ class MembershipChangeTest {
         group.stop(c);
         group.change(a, Set.of(a, b, c, d), Set.of());
         group.change(a, Set.of(a, c, d), Set.of());
-        group.network.cut((from, to) -> from == a); // no leadership transfer
+        group.network.cut((from, to) -> from == a); // prevents a leadership transfer
         group.stop(b);
         group.stop(a);
 

@@ -42,7 +42,7 @@ class RaftConfigTest {
     }
 
     @Test
-    void jraftIsSetUpForAStoreOfRecord() {
+    void jraftIsConfiguredForDurabilityAndConsistency() {
         MemberNodeOptions node = options(config());
         RaftOptions raft = node.getRaftOptions();
         assertThat(raft.isSync()).isTrue();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A sole voter. */
+/** Tests a Raft node that is the only voter of its group. */
 @Timeout(60)
 @Tag("member")
 class RaftNodeTest {
@@ -429,7 +429,10 @@ class RaftNodeTest {
         assertThat(fatal).isEmpty();
     }
 
-    /** Copies a running member's files. Segments go last, so that no durability mark is ahead of the copied log. */
+    /**
+     * Copies a running member's files. Log segments go last, so that no file records a synced position beyond the
+     * copied log.
+     */
     private static void copy(Path from, Path to) throws IOException {
         for (String part : List.of("log", "meta", "snapshot")) {
             try (Stream<Path> files = Files.walk(from.resolve(part))) {

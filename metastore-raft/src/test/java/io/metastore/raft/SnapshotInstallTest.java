@@ -176,7 +176,10 @@ class SnapshotInstallTest {
         awaitSnapshotAtLateMember();
     }
 
-    /** Leaves the late member with a non-empty log, because jraft can always probe again from the start of a log. */
+    /**
+     * Makes the late member lag, and restarts the leader so that it forgets the member's progress. The member's log
+     * must not be empty, because jraft can always probe again from the start of a log.
+     */
     private void leaveLateMemberBehindUnknownToTheLeader() throws Exception {
         group.start(LATE);
         group.awaitAgreement();

@@ -50,7 +50,7 @@ class LogDamageTest {
 
     /** Saves a copy of the log as a crash would leave it. Returns the start and end offsets of its last batch. */
     private long[] crashAfter(long first, long last, int bytes) throws IOException {
-        // Copied before it is closed, because a clean shutdown writes one more frame.
+        // Copy the log before closing it, because a clean shutdown writes one more frame.
         SegmentedLog crashed = open(log);
         if (first > 1) {
             append(crashed, first - 1, 1, ENTRY);
@@ -383,14 +383,14 @@ class LogDamageTest {
     }
 
     @Test
-    void refusesALogThatEndsBeforeItsStableMark() throws IOException {
+    void refusesALogThatEndsBeforeItsRecordedSyncedPosition() throws IOException {
         long end;
         try (SegmentedLog stopped = SegmentedLog.open(log, SMALL_DURABLE, false)) {
             append(stopped, 20, 1, ENTRY);
             end = end(stopped);
             append(stopped, 25, 1, ENTRY);
         }
-        // Erase the tail at a frame boundary, so that only the stable mark reveals the loss.
+        // Erase the tail at a frame boundary, so that only the recorded synced position reveals the loss.
         overwrite(segmentFiles(log).get(0), end, new byte[(int) (SEGMENT_BYTES - end)]);
         copy = log;
         assertRefused("lost tail", "was durable up to", "entry 25");

@@ -26,7 +26,7 @@ final class LogFixture {
         return SegmentedLog.open(dir, SMALL, false);
     }
 
-    /** The record that tests keep at {@code index}. */
+    /** Returns a record whose content is derived from its index and term. */
     static LogRecord record(long index, long term, int bytes) {
         ByteBuffer data = ByteBuffer.allocate(bytes);
         while (data.remaining() >= Long.BYTES) {
@@ -90,7 +90,6 @@ final class LogFixture {
         }
     }
 
-    /** Puts {@code bytes} at {@code offset}. */
     static void overwrite(Path file, long offset, byte... bytes) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.write(ByteBuffer.wrap(bytes), offset);

@@ -198,7 +198,7 @@ class TransportRpcClientTest {
         assertThat(callsWithEntries).isZero();
 
         call(true, after(5, 5).addEntries(EntryMeta.getDefaultInstance()).buildPartial());
-        call(true, after(5, 5).setData(ByteString.EMPTY).build()); // a probe
+        call(true, after(5, 5).setData(ByteString.EMPTY).build()); // a probe for the match index
         call(true, TimeoutNowRequest.getDefaultInstance());
         assertThat(callsWithEntries).isEqualTo(3);
     }

@@ -46,7 +46,7 @@ class ReplayPrefetcherTest {
     }
 
     @Test
-    void prefetchesEachSmallEntryWithinReachOnce() throws InterruptedException {
+    void prefetchesEachSmallEntryInTheLookaheadWindowOnce() throws InterruptedException {
         prefetcher.snapshotInstalled();
         prefetcher.applying(1);
         prefetcher.applying(5);

@@ -30,7 +30,7 @@ class SnapshotFilesTest {
     @TempDir
     Path temp;
 
-    /** Saves one file that never changes, as a hard link, like the tables of a store. */
+    /** A state machine that hard-links one immutable file into each snapshot, as RocksDB does with SST files. */
     private final class WithTable extends CounterMachine {
 
         final Path table = temp.resolve("table");

@@ -27,7 +27,7 @@ class SnapshotManifestFuzzTest {
     }
 
     @Test
-    void whatEarlierSearchesKept() throws IOException {
+    void replaysSavedFuzzCorpus() throws IOException {
         for (String line : Files.readAllLines(Path.of("src/test/corpus/manifest.base64"))) {
             assertThatCode(() -> manifest(Base64.getDecoder().decode(line)))
                     .as(line)

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transfers of one file in chunks of four bytes. Each uses new objects, as a restarted member does. */
+/** Transfers one file in chunks of four bytes. Each transfer uses new objects, as a restarted member does. */
 class SnapshotResumeTest {
     private static final String TABLE = "state/1.sst";
     private static final String CONTENT = "0123456789ab";

@@ -19,7 +19,7 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 
 class JraftGlobalsTest {
-    /** In a class loader of its own, because another test may have initialized jraft first. */
+    /** Uses a separate class loader, because another test may have initialized jraft first. */
     @Test
     void appendEntriesBuffersAreNotPooled() throws Exception {
         try (URLClassLoader loader = freshLoader()) {

@@ -150,7 +150,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void nothingIsLeftAfterClose() throws Exception {
+    void closeLeaksNoResources() throws Exception {
         // The first member creates the libraries' permanent threads and files.
         runAndClose("first");
         Set<String> threads = threads();
@@ -165,7 +165,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void nothingIsLeftWhenAnInterruptedThreadClosesIt() throws Exception {
+    void closeOnAnInterruptedThreadLeaksNoResources() throws Exception {
         runAndClose("first");
         Set<String> threads = threads();
         Set<Path> files = openFiles();
@@ -437,7 +437,7 @@ class EmbeddingTest {
         }
     }
 
-    /** Leaves an identity without a log: the WAL directory cannot be created. */
+    /** Fails a start on the WAL directory, which leaves an identity file but no Raft log. */
     private void failBeforeThereIsALog() throws Exception {
         Path file = Files.createFile(directory.resolve("file"));
         assertThatThrownBy(() -> builder("n", StorageEngine.ROCKSDB)
@@ -479,7 +479,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void anAddressOfIpv6NeedsNoBrackets() {
+    void ipv6AddressNeedsNoBrackets() {
         for (String host : List.of("::1", "[::1]")) {
             assertThat(builder("n", StorageEngine.MEMORY).clientAddress(host, 0).build())
                     .isNotNull();
@@ -514,7 +514,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void aServerStartsOnce() throws Exception {
+    void serverCannotBeStartedTwice() throws Exception {
         MetaStoreServer server = builder("once", StorageEngine.MEMORY).build().start();
         server.close();
 

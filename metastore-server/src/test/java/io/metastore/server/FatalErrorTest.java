@@ -95,7 +95,7 @@ class FatalErrorTest {
             assertThat(httpGet(url)).isNotEmpty();
         }
 
-        synchronized (server) { // holds the shutdown back
+        synchronized (server) { // blocks the shutdown
             server.failed("injected", cause);
 
             calls.forEach(FatalErrorTest::assertUnavailable);
@@ -115,7 +115,7 @@ class FatalErrorTest {
         var kv = KVGrpc.newBlockingStub(channel(server));
         Thread closing = new Thread(server::close);
 
-        synchronized (server) { // holds the shutdown back
+        synchronized (server) { // blocks the shutdown
             closing.start();
             Eventually.await(TIMEOUT, () -> "close() has begun", () -> closing.getState() == Thread.State.BLOCKED);
             server.failed("injected", cause);
@@ -150,7 +150,7 @@ class FatalErrorTest {
         try (MetaStoreServer first = start(builder("m"))) {
             var unused = KVGrpc.newBlockingStub(channel(first))
                     .put(PUT.toBuilder().setValue(ByteString.copyFrom(value)).build());
-            // A start reads and caches the newest record, so that must be another one.
+            // Startup reads and caches the newest record, so the record to corrupt must not be the newest.
             unused = KVGrpc.newBlockingStub(channel(first))
                     .put(PUT.toBuilder().setKey(copyFromUtf8("z")).build());
         }

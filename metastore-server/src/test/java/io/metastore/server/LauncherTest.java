@@ -70,7 +70,7 @@ class LauncherTest {
                 .endsWith(" -XX:-UseCompactObjectHeaders io.metastore.server.Main --name=a\n");
     }
 
-    /** Such limits come from systemd's {@code MemoryMax} or from a container. */
+    /** Cgroup limits come from systemd's {@code MemoryMax} or from a container. */
     @Test
     void heapIsSizedForTheLowestCgroupLimit() throws Exception {
         Path launcher = launcherOfAnotherMachine();
@@ -110,7 +110,7 @@ class LauncherTest {
                 "{\"name\":\"a#1\",\"memory-budget\":268435456}",
                 "initial-cluster: memory-budget-test=http://127.0.0.1:2380\nmemory-budget: 0x10000000\n"
             })
-    void serversParserReadsTheBudget(String yaml) throws Exception {
+    void launcherReadsTheMemoryBudgetWithTheServersParser(String yaml) throws Exception {
         assertThat(launch(Map.of("ETCD_CONFIG_FILE", write("etcd.yaml", yaml).toString())))
                 .contains(" -Xmx90m ");
     }
@@ -133,7 +133,7 @@ class LauncherTest {
     }
 
     @Test
-    void operatorsCollectorReplacesOurs() throws Exception {
+    void configuredGarbageCollectorReplacesTheDefault() throws Exception {
         assertThat(launch(Map.of())).contains("UseSerialGC");
         for (String variable :
                 List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "METASTORE_JAVA_OPTS")) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DeploymentsTest {
     @Test
     @Timeout(120)
-    void jobsSurviveEachMoveAndAreSpreadAgain(@TempDir Path data) throws Exception {
+    void jobsSurviveEachDeploymentChangeAndAreRebalanced(@TempDir Path data) throws Exception {
         assertEquals(
                 List.of(6, 2, 3), Deployments.run(data).stream().map(List::size).toList());
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RetentionTest {
-    /** The in-memory engine gets a quarter of the budget. */
+    /** The memory budget in bytes. The in-memory engine gets a quarter of it. */
     private static final int BUDGET = 32 << 20;
 
     private static final int QUOTA = BUDGET / 4;
@@ -29,7 +29,7 @@ class RetentionTest {
     Path directory;
 
     @Test
-    void defaultStoreTakesTenTimesItsQuota() {
+    void defaultStoreAcceptsWritesOfTenTimesItsQuota() {
         try (MetaStore store = MetaStore.inMemory().start()) {
             store.client().put("kept", "v");
             overwrite(store, 10 * (64L << 20));
@@ -38,7 +38,7 @@ class RetentionTest {
     }
 
     @Test
-    void storeOnDiskTakesTenTimesItsQuotaFromConcurrentWriters() {
+    void onDiskStoreAcceptsConcurrentWritesOfTenTimesItsQuota() {
         try (MetaStore store = MetaStore.onDisk(directory)
                 .flags("--quota-backend-bytes=" + QUOTA, "--auto-compaction-mode=quota", "--unsafe-no-fsync")
                 .start()) {

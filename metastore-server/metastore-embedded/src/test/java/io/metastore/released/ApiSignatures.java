@@ -20,7 +20,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Describes a Java type as the facts that a program may rely on. A compatible change keeps every fact. */
+/** Describes a Java type as a set of signatures that callers may rely on. A compatible change keeps them all. */
 public final class ApiSignatures {
     private static final Pattern RELEASED =
             Pattern.compile("io\\.metastore\\.(api|raft|storage|testing|embedded)\\..*");
@@ -59,7 +59,7 @@ public final class ApiSignatures {
         return Class.forName(name, false, ApiSignatures.class.getClassLoader());
     }
 
-    /** Returns no facts for a type that other packages cannot name. */
+    /** Returns the type's signatures, or none if other packages cannot access the type. */
     static Set<String> of(Class<?> type) {
         Set<String> facts = new TreeSet<>();
         if (!isAccessible(type)) {

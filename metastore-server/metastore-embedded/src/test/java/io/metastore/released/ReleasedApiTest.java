@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 
-/** Covers commits 6299a404 and a10d2fc2. It lives here because this module depends on all other libraries. */
+/**
+ * Checks the Java API of the releases at commits 6299a404 and a10d2fc2. The test is in this module because it depends
+ * on all other libraries.
+ */
 class ReleasedApiTest {
     @Test
     void everyReleasedTypeAndMemberStillExists() throws IOException {

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member with the smallest budget, whose account holds 8 MiB. */
+/** Tests admission control on a member with the smallest memory budget, which leaves 8 MiB for clients. */
 @Tag("member")
 @Timeout(120)
 class AdmissionTest {
@@ -123,7 +123,7 @@ class AdmissionTest {
     }
 
     @Test
-    void fanOutLargerThanTheAccountReachesEveryWatcherInOrder() throws Exception {
+    void fanOutAboveTheMemoryLimitReachesEveryWatcherInOrder() throws Exception {
         start(Map.of());
         List<Call<WatchRequest, WatchResponse>> watches = new ArrayList<>();
         for (int i = 0; i < 12; i++) {

@@ -17,7 +17,7 @@ import java.util.Set;
 class MvccLayersTest {
     private static final String MVCC = "io.metastore.storage.mvcc";
 
-    /** Lowest first. The public value types share the lowest layer, and the facade is above all. */
+    /** The layers, lowest first. The public value types share the lowest layer, and the facade is above all layers. */
     private static final List<String> LAYERS = List.of("record", "cache", "count", "index", "txn", "compaction");
 
     private static final Set<String> FACADE = Set.of(

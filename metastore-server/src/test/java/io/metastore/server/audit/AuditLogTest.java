@@ -123,7 +123,7 @@ class AuditLogTest {
             put(log, "first");
             disk.reached.await();
             for (int i = 0; i < MORE_THAN_FIT; i++) {
-                put(log, LONG_KEY + i); // returns, though nothing is written
+                put(log, LONG_KEY + i); // returns although the disk is blocked
             }
             long lost = log.lostLines();
             assertThat(lost).isPositive().isLessThan(MORE_THAN_FIT - LINES_OF_A_SECOND);
@@ -214,7 +214,7 @@ class AuditLogTest {
     void concurrentLinesAreAllWrittenIntact() throws Exception {
         Path file = directory.resolve("audit.log");
         int writers = 24;
-        int each = 1_000; // fits into the pages even if the writer gets no turn meanwhile
+        int each = 1_000; // all lines fit in the buffer even if the writer thread never runs
         try (AuditLog log = log(file, 1 << 30, 0)) {
             List<Thread> all = new ArrayList<>();
             for (int writer = 0; writer < writers; writer++) {
@@ -287,7 +287,7 @@ class AuditLogTest {
     void eventLoopSubmitsRecordsAtTheEndOfItsIteration() throws Exception {
         Path file = directory.resolve("audit.log");
         Queue<Runnable> tasks = new ArrayDeque<>();
-        int made = EndedCalls.MAX_CALLS * 50; // more than fits in a page
+        int made = EndedCalls.MAX_CALLS * 50; // more than fits in a buffer page
         int calls = made + 3;
         try (AuditLog log = logOnLoop(file, tasks::add)) {
             Origin client = Origin.ofConnection(null, null);
@@ -412,7 +412,7 @@ class AuditLogTest {
 
     @Test
     void linesThatAreWrittenTogetherAreLostTogether() throws Exception {
-        int lines = 2_000; // some pages
+        int lines = 2_000; // fills several buffer pages
         AtomicInteger failures = new AtomicInteger();
         OutputStream full = new ByteArrayOutputStream() {
             @Override

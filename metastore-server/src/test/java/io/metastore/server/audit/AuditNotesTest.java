@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Checks that audit lines include the fields that the compact notes omit. */
+/** Buffered audit records omit fields that equal the previous record's. Checks that each log line still has them. */
 class AuditNotesTest {
     private static final String LONGEST_KEY = "k".repeat(RequestDetail.MAX_KEY_BYTES);
     private static final ByteString K = ByteString.copyFromUtf8("k");
@@ -43,7 +43,7 @@ class AuditNotesTest {
         return (call >> field) & 1;
     }
 
-    /** Returns the line that is expected. */
+    /** Records a call and returns its expected audit line. */
     private String add(int call) {
         AuditRecord record = new AuditRecord(log, "m" + bit(call, 3), ORIGINS.get(bit(call, 2)), bit(call, 0) * 1_000L)
                 .user("u" + bit(call, 1))

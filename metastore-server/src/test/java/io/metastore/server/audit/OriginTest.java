@@ -25,7 +25,7 @@ class OriginTest {
     }
 
     @Test
-    void clientThatNamesItsUnixSocketLikeAnAddressDoesNotPassForIt() {
+    void unixSocketNameCannotSpoofAnIpAddress() {
         Origin origin = behindTheGateway(new DomainSocketAddress("10.0.0.7:4711"));
 
         assertThat(origin.remote()).isEqualTo("unix:10.0.0.7:4711");

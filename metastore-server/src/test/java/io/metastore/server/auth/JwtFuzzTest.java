@@ -36,7 +36,7 @@ class JwtFuzzTest {
     }
 
     @Test
-    void whatEarlierSearchesKept() throws IOException {
+    void replaysSavedFuzzCorpus() throws IOException {
         for (String line : Files.readAllLines(Path.of("src/test/corpus/jwt.base64"))) {
             assertThatCode(() -> token(Base64.getDecoder().decode(line)))
                     .as(line)

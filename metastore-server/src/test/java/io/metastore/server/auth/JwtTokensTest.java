@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class JwtTokensTest {
-    /** The example of RFC 7515, appendix A.1: signed by others, and expired in 2011. */
+    /** The example token of RFC 7515, appendix A.1. Another implementation signed it, and it expired in 2011. */
     private static final String RFC_TOKEN = "eyJ0eXAiOiJKV1QiLA0KICJhbGciOiJIUzI1NiJ9."
             + "eyJpc3MiOiJqb2UiLA0KICJleHAiOjEzMDA4MTkzODAsDQogImh0dHA6Ly9leGFtcGxlLmNvbS9pc19yb290Ijp0cnVlfQ."
             + "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk";
@@ -200,7 +200,7 @@ class JwtTokensTest {
 
     @ParameterizedTest
     @EnumSource(value = JwtAlgorithm.class, mode = EnumSource.Mode.MATCH_NONE, names = "HS.*")
-    void bothKeysMustBeOfOnePair(JwtAlgorithm algorithm) throws Exception {
+    void publicAndPrivateKeyMustMatch(JwtAlgorithm algorithm) throws Exception {
         KeyPair pair = pairFor(algorithm);
         String both = withPrivateKey(algorithm, pair) + ",pub-key=";
 
@@ -209,9 +209,9 @@ class JwtTokensTest {
         assertThatThrownBy(() -> tokens(both + others)).hasMessageStartingWith(EtcdError.KEY_MISMATCH.text());
     }
 
-    /** Files as openssl writes them, in the older forms too. */
+    /** Covers the key formats that openssl writes, including the legacy ones. */
     @Test
-    void readsKeysInAllTheirForms() throws Exception {
+    void readsAllKeyFormats() throws Exception {
         KeyPair pair = pairFor(JwtAlgorithm.RS256);
         RSAPrivateCrtKey key = (RSAPrivateCrtKey) pair.getPrivate();
         // The PKCS#8 encoding is a 26-byte header followed by the PKCS#1 key.
@@ -240,7 +240,7 @@ class JwtTokensTest {
 
     @ParameterizedTest
     @CsvSource({"ES256, ec-p256.pem", "ES384, ec-p384.pem", "ES512, ec-p521.pem"})
-    void readsKeysOfEllipticCurvesInTheirOwnForm(String algorithm, String file) throws Exception {
+    void readsEcKeysInSec1Format(String algorithm, String file) throws Exception {
         Tokens tokens = tokens("jwt,sign-method=%s,priv-key=%s".formatted(algorithm, copy(file)));
 
         assertThat(tokens.callerOf(tokens.issue("u", 3), auth)).isEqualTo(new Caller("u", 3));
@@ -275,7 +275,7 @@ class JwtTokensTest {
                 "unknown",
                 "simple,x"
             })
-    void refusesToStartWithOtherOptions(String options) throws Exception {
+    void refusesToStartWithInvalidOptions(String options) throws Exception {
         String filled = options.replace("{rsa}", copy("rsa-key.pem").toString())
                 .replace("{p384}", copy("ec-p384.pem").toString())
                 .replace(
@@ -340,7 +340,7 @@ class JwtTokensTest {
         return "jwt,sign-method=%s,priv-key=%s".formatted(algorithm.jwtName(), file);
     }
 
-    /** Null for a shared secret. */
+    /** Returns the algorithm's key pair, or null if it uses a shared secret. */
     private static KeyPair pairFor(JwtAlgorithm algorithm) throws Exception {
         return pairFor(algorithm, rsa);
     }

@@ -23,7 +23,7 @@ class PasswordsTest {
 
     private final Passwords passwords = new Passwords(CHEAP, Runnable::run);
 
-    /** Hashes that libxcrypt has made. */
+    /** The hashes were generated with libxcrypt. */
     @ParameterizedTest
     @CsvSource({
         "secret, $2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW",

@@ -169,7 +169,7 @@ class ChangedSettingsTest {
                 .hasMessageContaining(message);
     }
 
-    /** Leaves auth enabled, a Raft snapshot, and entries after it. */
+    /** Creates a data directory with auth enabled, a Raft snapshot, and log entries after the snapshot. */
     private void create(Map<Flag, String> flags) throws Exception {
         run(flags, channel -> {
             var auth = AuthGrpc.newBlockingStub(channel);
@@ -214,7 +214,7 @@ class ChangedSettingsTest {
         }
     }
 
-    /** Fails if auth is disabled. */
+    /** Returns an authenticated channel. Fails if auth is disabled. */
     private static Channel login(Channel channel) {
         String token = AuthGrpc.newBlockingStub(channel)
                 .authenticate(AuthenticateRequest.newBuilder()

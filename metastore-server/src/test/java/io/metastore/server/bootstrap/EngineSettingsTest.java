@@ -20,7 +20,7 @@ class EngineSettingsTest {
     }
 
     @Test
-    void defaultsFollowTheShare() throws Exception {
+    void defaultsScaleWithTheEngineMemoryBudget() throws Exception {
         assertThat(settings(Map.of(), MIB)).isEqualTo(EngineConfig.ofNativeBytes(MIB));
         assertThat(settings(Map.of(), 256 * MIB)).isEqualTo(EngineConfig.DEFAULT);
         assertThatThrownBy(() -> settings(Map.of(), 64))
@@ -28,7 +28,7 @@ class EngineSettingsTest {
     }
 
     @Test
-    void flagsDivideTheShareWithoutEnlargingIt() throws Exception {
+    void flagsDivideTheEngineMemoryBudgetWithoutRaisingIt() throws Exception {
         Map<Flag, String> flags = Map.of(
                 Flag.STORAGE_WRITE_BUFFER_BYTES, "25165824",
                 Flag.STORAGE_BACKGROUND_JOBS, "4",

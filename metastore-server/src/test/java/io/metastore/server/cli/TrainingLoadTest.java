@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the training load against a server that implements only some KV requests. */
+/** Runs the load of the AOT/CDS training run against a server that implements only some KV requests. */
 @Timeout(30)
 class TrainingLoadTest {
     private static final class Keys extends KVGrpc.KVImplBase {

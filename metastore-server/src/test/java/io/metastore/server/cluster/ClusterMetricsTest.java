@@ -93,7 +93,7 @@ class ClusterMetricsTest {
     }
 
     @Test
-    void aPromotionCountsAtTheLeader() throws Exception {
+    void leaderCountsLearnerPromotions() throws Exception {
         LocalMember leader = cluster.awaitLeader();
         var members = ClusterGrpc.newBlockingStub(leader.channel()).withDeadlineAfter(60, TimeUnit.SECONDS);
         var unusedAdded = members.memberAdd(MemberAddRequest.newBuilder()

@@ -41,7 +41,7 @@ class ConfChangePlannerTest {
     }
 
     @Test
-    void aLearnerStaysOneUntilItIsPromoted() {
+    void learnerBecomesAVoterOnlyWhenPromoted() {
         RaftMembers with = new RaftMembers(THREE.voters(), Set.of(4L));
 
         assertThat(ConfChangePlanner.next(1, with, List.of(voter(1), learner(4)), List.of(), id -> true))

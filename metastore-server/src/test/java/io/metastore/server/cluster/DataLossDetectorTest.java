@@ -34,7 +34,7 @@ class DataLossDetectorTest {
     }
 
     @Test
-    void memberRememberedBeforeItServesHasLostItsData() {
+    void detectsDataLossIfAPeerKnowsANewMemberBeforeItServes() {
         DataLossDetector life = begin(false, false);
         assertThat(life.isRemembered(2)).isFalse();
         assertThat(losses).hasValue(1);
@@ -44,7 +44,7 @@ class DataLossDetectorTest {
     }
 
     @Test
-    void memberRememberedAfterItServesHasLostNothing() {
+    void reportsNoDataLossIfAPeerKnowsTheMemberAfterItServes() {
         DataLossDetector life = begin(false, false);
         assertThat(life.serves()).isTrue();
         assertThat(life.isRemembered(2)).isTrue();

@@ -46,7 +46,7 @@ class DnsDiscoveryTest {
     }
 
     @Test
-    void aDomainMayHaveSeveralClustersAndTheyMaySpeakTls() throws Exception {
+    void supportsTlsAndSeveralClustersPerDomain() throws Exception {
         try (NameServer dns = new NameServer(Map.of(
                 "_etcd-server-ssl-blue._tcp.example.org", List.of("127.0.0.1:1"),
                 "_etcd-server._tcp.example.org", List.of("127.0.0.1:2")))) {

@@ -184,7 +184,7 @@ class LocalClusterTest {
 
             links.narrow();
             List<ListenableFuture<PutResponse>> puts = List.of(putMib(leader), putMib(follower));
-            // From the leader to both followers, and from one follower to the leader.
+            // Three connections block: from the leader to both followers, and from one follower to the leader.
             Eventually.await(LocalCluster.BOUND, () -> "entries that are held up", () -> links.full() == 3);
 
             // The read completes once a majority has received a heartbeat.
@@ -412,7 +412,7 @@ class LocalClusterTest {
     }
 
     @Test
-    void aKeepAliveThatNeedsALeaderEndsWithoutOne() throws Exception {
+    void requireLeaderKeepAliveClosesWithoutALeader() throws Exception {
         start(2);
         LocalMember left = cluster.awaitFollower();
         BlockingQueue<String> reported = new LinkedBlockingQueue<>();

@@ -153,7 +153,7 @@ class MembershipTest {
         Eventually.answer(LocalCluster.BOUND, () -> promote(first, added.getID()));
         Eventually.await(LocalCluster.BOUND, () -> "it knows", () -> learner.has("before"));
         learner.put("by the new voter");
-        // As a voter, it can become the leader.
+        // The promoted learner can become the leader.
         moveLead(first, learner);
         assertThat(cluster.awaitLeader()).isEqualTo(learner);
         assertThatThrownBy(() -> promote(first, added.getID()))
@@ -243,7 +243,7 @@ class MembershipTest {
     }
 
     @Test
-    void aMemberIsAddedAtHostsOfAnyName() throws Exception {
+    void memberAddAcceptsAnyHostName() throws Exception {
         start(1);
 
         assertThat(cluster.awaitLeader()
@@ -320,7 +320,7 @@ class MembershipTest {
         cluster.join(member.name()).put("by a member that the others have known all along");
     }
 
-    /** Its flags still describe a single-member cluster, so it contacts no peer and becomes leader at once. */
+    /** The member's flags still describe a single-member cluster, so it contacts no peer and becomes leader at once. */
     @Test
     void soleInitialMemberThatLostItsDataCannotRejoin() throws Exception {
         start(1);
@@ -333,7 +333,7 @@ class MembershipTest {
         String alone = "m1=" + initial.peerUrl();
         Map<Flag, String> asAtFirst = Map.of(Flag.INITIAL_CLUSTER, alone, Flag.INITIAL_CLUSTER_STATE, "new");
 
-        // Before it serves, or a moment later.
+        // The member fails either during startup or just after it.
         assertThatThrownBy(() ->
                         cluster.join("m1", asAtFirst).server().whenTerminated().get(30, TimeUnit.SECONDS))
                 .cause()
@@ -347,7 +347,7 @@ class MembershipTest {
                 .hasMessageContaining("its data is gone");
     }
 
-    /** Its state is empty after the restart, so only its log shows that it has peers. */
+    /** The member's state is empty after the restart, so only its log shows that it has peers. */
     @Test
     void soleInitialMemberRejoinsMembersAddedLater() throws Exception {
         start(1);

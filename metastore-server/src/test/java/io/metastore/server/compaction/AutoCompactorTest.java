@@ -34,7 +34,7 @@ class AutoCompactorTest {
             compactor.tick();
         }
 
-        // After a whole period the revision of ten minutes ago, then again each ten minutes.
+        // Every ten minutes, the compactor compacts to the revision that was current ten minutes earlier.
         assertThat(compactions).containsExactly(100L, 110L, 120L);
     }
 
@@ -69,7 +69,7 @@ class AutoCompactorTest {
     }
 
     @Test
-    void byRevisionKeepsTheLatestOnes() {
+    void revisionModeKeepsTheLatestRevisions() {
         AutoCompactor compactor = compactor(new AutoCompaction.Revisions(1000));
         revision = 1000;
         compactor.tick();
@@ -82,7 +82,7 @@ class AutoCompactorTest {
     }
 
     @Test
-    void offNeverTicks() {
+    void disabledCompactorNeverRuns() {
         assertThat(compactor(new AutoCompaction.Off()).interval()).isZero();
     }
 }

@@ -82,7 +82,7 @@ class DefragmenterTest {
                         rewrites++;
                     }
                     return method.getName().equals("directory") && diskFull.getAsBoolean()
-                            ? dir.resolve("missing") // has no usable space
+                            ? dir.resolve("missing") // a missing directory has no usable space
                             : method.invoke(engine, arguments);
                 });
     }

@@ -33,7 +33,7 @@ class DiskSpaceTest {
     Path dir;
 
     @Test
-    void compactedValuesLeaveTheStateByThemselvesAndTheLogOnDefragmentation() throws Exception {
+    void compactionShrinksTheStateAndDefragmentationShrinksTheLog() throws Exception {
         File state = dir.resolve("member/state").toFile();
         File snapshot = dir.resolve("member/raft/snapshot").toFile();
         List<KeyValue> live;

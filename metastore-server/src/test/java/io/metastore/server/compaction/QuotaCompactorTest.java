@@ -81,7 +81,7 @@ class QuotaCompactorTest {
         }
     }
 
-    /** Holds 1,000 bytes, and each revision takes one. */
+    /** A store with a quota of 1,000 bytes, in which each revision takes one byte. */
     private static final class FakeStore implements QuotaCompactor.Store {
         long live;
         long revision;

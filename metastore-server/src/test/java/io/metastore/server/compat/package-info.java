@@ -1,4 +1,4 @@
-/** Compatibility: the same requests, commands and programs against a real etcd and against us. */
+/** Compatibility tests, which run the same requests, commands and programs against etcd and MetaStore. */
 @NullMarked
 package io.metastore.server.compat;
 

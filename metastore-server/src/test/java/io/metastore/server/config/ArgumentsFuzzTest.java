@@ -26,7 +26,7 @@ class ArgumentsFuzzTest {
     }
 
     @Test
-    void whatEarlierSearchesKept() throws IOException {
+    void replaysSavedFuzzCorpus() throws IOException {
         for (String line : Files.readAllLines(Path.of("src/test/corpus/arguments.base64"))) {
             assertThatCode(() -> line(Base64.getDecoder().decode(line)))
                     .as(line)

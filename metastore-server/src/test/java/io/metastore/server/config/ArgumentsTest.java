@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The texts are those of etcd 3.7; {@code FlagsIT} compares them with the real one. */
+/** The expected messages are those of etcd 3.7. {@code FlagsIT} compares them with a real etcd's. */
 @Timeout(10)
 class ArgumentsTest {
 
@@ -25,7 +25,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void flagsAreWrittenAsInGo() throws Exception {
+    void acceptsGoFlagSyntax() throws Exception {
         for (List<String> line : List.of(
                 List.of("--name=a=b"),
                 List.of("-name=a=b"),
@@ -64,7 +64,7 @@ class ArgumentsTest {
             --=x                                | bad flag syntax: --=x
             -=                                  | bad flag syntax: -=
             """)
-    void aWrongFlagIsAUsageErrorWithGosText(String argument, String text) {
+    void invalidFlagIsAUsageErrorWithTheGoMessage(String argument, String text) {
         assertThatThrownBy(() -> parse(argument))
                 .isInstanceOf(Arguments.UsageException.class)
                 .hasMessage(text);
@@ -110,7 +110,7 @@ class ArgumentsTest {
     }
 
     @Test
-    void featureGatesAddUp() throws Exception {
+    void repeatedFeatureGateFlagsAreMerged() throws Exception {
         String both = "InitialCorruptCheck=true,LeaseCheckpoint=true";
         Arguments twice = parse("--feature-gates=InitialCorruptCheck=true", "--feature-gates=LeaseCheckpoint=true");
         assertThat(twice.values()).containsEntry(Flag.FEATURE_GATES, both);
@@ -202,14 +202,14 @@ class ArgumentsTest {
         "ETCD_HEARTBEAT_INTERVAL, abc, invalid value \"abc\" for ETCD_HEARTBEAT_INTERVAL: parse error",
         "ETCD_FEATURE_GATES, Foo=true, invalid value \"Foo=true\" for ETCD_FEATURE_GATES: unrecognized feature gate: Foo"
     })
-    void aWrongVariableIsRefusedWithEtcdsText(String variable, String value, String text) {
+    void invalidVariableIsRejectedWithEtcdsMessage(String variable, String value, String text) {
         assertThatThrownBy(() -> Options.of(parse(), Map.of(variable, value)))
                 .isInstanceOf(ConfigException.class)
                 .hasMessage(text);
     }
 
     @Test
-    void everyFlagHasItsVariable() throws Exception {
+    void everyFlagHasAnEnvironmentVariable() throws Exception {
         for (Flag flag : Flag.values()) {
             if (flag.group() == FlagGroup.START) {
                 continue;

@@ -58,7 +58,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void valuesMayBeWrittenAsTemplatesWriteThem() throws Exception {
+    void acceptsExponentsEmptyValuesAndMixedCaseKeys() throws Exception {
         Options options = read("""
                 quota-backend-bytes: 8.589934592e+09
                 corrupt-check-time: 6e+10
@@ -94,7 +94,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void securityIsKeptInBlocks() throws Exception {
+    void readsNestedTransportSecuritySections() throws Exception {
         Options options = read("""
                 client-transport-security:
                   cert-file: server.crt
@@ -140,7 +140,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void jsonIsAConfigurationToo() throws Exception {
+    void acceptsAJsonConfigFile() throws Exception {
         assertThat(read("{\"name\": \"n\", \"max-txn-ops\": 5, \"log-outputs\": [\"stderr\"]}")
                         .values())
                 .isEqualTo(Map.of(Flag.NAME, "n", Flag.MAX_TXN_OPS, "5", Flag.LOG_OUTPUTS, "stderr"));
@@ -164,7 +164,7 @@ class ConfigFileTest {
                         "unrecognized key in the configuration file: socket-options.no-such");
     }
 
-    /** Keys of the sample file that etcd 3.4 to 3.7 are delivered with, with its values. */
+    /** Uses the keys and values of the sample configuration file that ships with etcd 3.4 to 3.7. */
     @Test
     void filesOfEarlierReleasesAreRead() throws Exception {
         Options options = read("""

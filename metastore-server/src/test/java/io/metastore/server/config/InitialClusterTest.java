@@ -34,7 +34,7 @@ class InitialClusterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a=http://h:1,b=http://h:2,", ",a=http://h:1,,b=http://h:2"})
-    void commasWithoutAMemberBetweenThemDoNoHarm(String list) throws Exception {
+    void emptyListElementsAreIgnored(String list) throws Exception {
         assertThat(InitialCluster.of(list, "t")).hasToString("a=http://h:1,b=http://h:2");
     }
 

@@ -122,7 +122,7 @@ class ServerConfigTest {
 
     @ParameterizedTest
     @CsvSource({"8_000_000_000, 8000000000", "0x1F, 31", "-0b11, -3", "0o17, 15", "010, 8", "+7, 7", "0, 2147483648"})
-    void numbersAreWrittenAsInGo(String number, long expected) throws Exception {
+    void acceptsGoNumberSyntax(String number, long expected) throws Exception {
         assertThat(config("--quota-backend-bytes=" + number).quotaBytes()).isEqualTo(expected);
         assertThat(config(Map.of("ETCD_QUOTA_BACKEND_BYTES", number)).quotaBytes())
                 .isEqualTo(expected);
@@ -137,12 +137,12 @@ class ServerConfigTest {
     }
 
     @Test
-    void levelsAreReadInAnyCase() throws Exception {
+    void logLevelsAreCaseInsensitive() throws Exception {
         assertThat(config("--log-level=WARN").log().level()).isEqualTo("warn");
     }
 
     @Test
-    void hostsMayHaveNamesOfContainers() throws Exception {
+    void acceptsContainerHostNamesWithUnderscoresOrLeadingDigits() throws Exception {
         ServerConfig config = config(
                 "--listen-client-urls=http://127.0.0.1:1",
                 "--advertise-client-urls=http://my_host:1,http://a.1b:2",
@@ -179,14 +179,14 @@ class ServerConfigTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"--name=a b", "--name|a b", "-name|a b", "-name=a b", "--name|x|--name|a b"})
-    void flagsAreWrittenAsInGo(String line) throws Exception {
+    void acceptsGoFlagSyntax(String line) throws Exception {
         ServerConfig config = config((line + "|--initial-cluster=a b=http://localhost:2380").split("\\|"));
 
         assertThat(config.name()).isEqualTo("a b");
     }
 
     @Test
-    void aBooleanIsSetByNamingIt() throws Exception {
+    void booleanFlagWithoutAValueIsTrue() throws Exception {
         assertThat(config("--unsafe-no-fsync").fsync()).isFalse();
         assertThat(config("--unsafe-no-fsync=false").fsync()).isTrue();
         assertThat(config("--unsafe-no-fsync", "--name=default").fsync()).isFalse();
@@ -268,7 +268,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void keepAlivesAreAsSet() throws Exception {
+    void keepAliveSettingsFollowTheFlags() throws Exception {
         KeepAlive set = config(
                         "--grpc-keepalive-min-time=1s", "--grpc-keepalive-interval=0", "--grpc-keepalive-timeout=3s")
                 .keepAlive();
@@ -341,7 +341,7 @@ class ServerConfigTest {
                 .isTrue();
     }
 
-    /** As in etcd. */
+    /** etcd behaves the same way. */
     @Test
     void autoTlsSkipsVerificationRegardlessOfOtherFlags() throws Exception {
         assertThat(config(
@@ -387,7 +387,10 @@ class ServerConfigTest {
         "--audit-log=a"
     };
 
-    /** The first two accept only one value. The last is ignored if a certificate is set. */
+    /**
+     * Flags that cannot change the configuration here. The first two accept only one value, and the last is ignored if
+     * a certificate is set.
+     */
     private static final Set<Flag> SETTLED = Set.of(Flag.DISCOVERY_FALLBACK, Flag.LOGGER, Flag.PEER_AUTO_TLS);
 
     @Test

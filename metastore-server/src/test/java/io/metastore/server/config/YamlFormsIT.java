@@ -118,7 +118,7 @@ class YamlFormsIT {
                 "x: {{ template }}",
                 "x:\n\ty: 1"
             })
-    void bothReject(String yaml) throws Exception {
+    void etcdAndMetaStoreRejectTheSameFiles(String yaml) throws Exception {
         assertThat(runEtcd("", yaml, UTF_8)).contains("failed to verify flags").doesNotContain(STARTING);
         assertThatThrownBy(() -> ConfigFile.read(file())).isInstanceOf(ConfigException.class);
     }

@@ -37,7 +37,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void directoryOfAnEarlierVersionGetsTheEtcdGuard() throws Exception {
+    void directoryOfAnEarlierVersionGetsTheFileThatBlocksEtcd() throws Exception {
         Path guard = bootstrap().resolve("snap");
         assertThat(guard).isRegularFile();
         Files.delete(guard);
@@ -67,7 +67,7 @@ class DataDirectoryTest {
     /** A restore that is killed after its final rename leaves an empty staging directory. */
     @ParameterizedTest
     @ValueSource(strings = {"member/wal", "restoring"})
-    void ownDataOpensBeside(String other) throws Exception {
+    void dataDirectoryOpensDespiteExtraSubdirectories(String other) throws Exception {
         bootstrap();
         Files.createDirectories(directory.resolve(other));
 
@@ -106,7 +106,7 @@ class DataDirectoryTest {
         }
     }
 
-    /** This holds across restarts, even though the member may already have seen terms or have a vote. */
+    /** The member stays new across restarts, even if it has already stored a term or a vote. */
     @Test
     void aMemberIsNewUntilItServes() throws Exception {
         try (DataDirectory data = DataDirectory.open(directory)) {
@@ -138,9 +138,9 @@ class DataDirectoryTest {
         }
     }
 
-    /** For example, a link to another disk. */
+    /** For example, the data directory is a symlink to another disk. */
     @Test
-    void mayBeALink() throws Exception {
+    void dataDirectoryMayBeASymlink() throws Exception {
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Path link = Files.createSymbolicLink(directory.resolve("link"), elsewhere);
 
@@ -149,7 +149,9 @@ class DataDirectoryTest {
         assertThat(elsewhere.resolve("member")).isDirectory();
     }
 
-    /** A copy has the symlink and not its target, so two processes would write the same log. */
+    /**
+     * A copied data directory still has the symlink to the WAL directory, so two processes would write the same log.
+     */
     @Test
     void aCopyIsRefusedWhileItsLogIsInUse() throws Exception {
         Optional<Path> disk = Optional.of(directory.resolve("disk"));

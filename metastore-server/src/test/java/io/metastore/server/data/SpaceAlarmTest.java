@@ -31,7 +31,7 @@ class SpaceAlarmTest {
     private final List<CompletableFuture<Outcome>> submitted = new ArrayList<>();
     private final List<Command> commands = new ArrayList<>();
     private final AtomicBoolean diskFull = new AtomicBoolean();
-    /** Its quota allows nothing. */
+    /** The quota is one byte, so every put exceeds it. */
     private final SpaceAlarm alarm = new SpaceAlarm(state, state.quota(1), this::submit, diskFull::get, SELF);
 
     @AfterEach

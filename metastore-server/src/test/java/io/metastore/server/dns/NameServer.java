@@ -96,7 +96,7 @@ public final class NameServer implements AutoCloseable {
         for (String label : host.split("\\.", -1)) {
             name.put((byte) label.length()).put(label.getBytes(StandardCharsets.US_ASCII));
         }
-        return name.array(); // a zero ends it
+        return name.array(); // a zero byte terminates the name
     }
 
     @Override

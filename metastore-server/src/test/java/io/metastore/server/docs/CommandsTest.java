@@ -58,9 +58,12 @@ class CommandsTest {
         }
     }
 
-    /** The script needs root, so a renamed heading would otherwise go unnoticed. */
+    /**
+     * {@code .ci/try-operations} finds shell blocks by heading. It needs root, so a normal build would otherwise miss a
+     * renamed heading.
+     */
     @Test
-    void blocksThatTryOperationsRunsExist() {
+    void shellBlocksUsedByTheTryOperationsScriptExist() {
         String manual = Repository.read(Repository.files("docs/operations", ".md").stream());
         List<String> sections = List.of(manual.split("(?m)^#+ "));
         String script = Repository.read(Repository.ROOT.resolve(".ci/try-operations"));

@@ -56,7 +56,7 @@ class BodyMemoryTest {
         }
     };
 
-    /** Two of the requests fit. */
+    /** The memory limit fits two of the tests' requests. */
     private final Gateway.Parts parts = new Gateway.Parts(
             SILENT,
             1_000 * KIB,
@@ -64,7 +64,7 @@ class BodyMemoryTest {
             new BodyMemory(new MemoryAccount(666 * KIB)),
             new ResponseMemory(new MemoryAccount(0)));
 
-    /** A connection on which the end of a request of 100 KiB is missing. */
+    /** Opens a connection that has received the first 100 KiB of an incomplete request. */
     private EmbeddedChannel begin() {
         EmbeddedChannel connection = new EmbeddedChannel(new GatewayHandler(parts));
         connection.writeInbound(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, "/v3/kv/put"));
@@ -95,7 +95,7 @@ class BodyMemoryTest {
                 + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n";
         connection.writeInbound(Unpooled.copiedBuffer(upgrade, US_ASCII));
         connection.releaseOutbound();
-        // Text, with a length of eight bytes and a mask of zeros.
+        // A text frame with an eight-byte length field and a zero mask.
         connection.writeInbound(Unpooled.buffer(101 * KIB)
                 .writeShort(0x81ff)
                 .writeLong(200L * KIB)
@@ -104,7 +104,7 @@ class BodyMemoryTest {
     }
 
     @Test
-    void framesOfWebSocketsCountFromTheirFirstBytesOn() {
+    void incompleteWebSocketFramesCountTowardsTheLimit() {
         EmbeddedChannel first = beginFrame();
         assertThat(first.isOpen()).isTrue();
         assertThat(begin().outboundMessages()).isEmpty();
@@ -117,7 +117,7 @@ class BodyMemoryTest {
         assertThat(beginFrame().isOpen()).isTrue();
     }
 
-    /** The release waits neither for the response nor for the connection's next request. */
+    /** The gateway frees the memory without waiting for the response or the connection's next request. */
     @Test
     void completeRequestReleasesItsMemory() {
         for (int i = 0; i < 5; i++) {

@@ -342,7 +342,7 @@ class GatewayTest {
     }
 
     @Test
-    void aWebSocketCarriesRequestsAndLines() throws Exception {
+    void webSocketCarriesRequestsAndResponses() throws Exception {
         try (RawHttp http = connect();
                 RawHttp writer = connect()) {
             assertThat(upgrade(http).headers())

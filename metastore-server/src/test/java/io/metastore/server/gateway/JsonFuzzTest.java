@@ -32,7 +32,7 @@ class JsonFuzzTest {
     }
 
     @Test
-    void whatEarlierSearchesKept() throws IOException {
+    void replaysSavedFuzzCorpus() throws IOException {
         for (String line : Files.readAllLines(Path.of("src/test/corpus/json.base64"))) {
             assertThatCode(() -> body(Base64.getDecoder().decode(line)))
                     .as(line)

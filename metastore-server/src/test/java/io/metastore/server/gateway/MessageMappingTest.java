@@ -203,7 +203,7 @@ class MessageMappingTest {
     }
 
     @Test
-    void nestingHasABound() {
+    void nestingDepthIsLimited() {
         String deep = "[".repeat(10_001);
         assertThatThrownBy(() -> range(deep)).hasMessage("invalid character '[' exceeded max depth");
         assertThatThrownBy(() -> read(

@@ -93,14 +93,14 @@ class BadInputTest {
     }
 
     @Test
-    void anEmptyKey() {
+    void rejectsAnEmptyKey() {
         refused(() -> kv.put(PutRequest.getDefaultInstance()), EtcdError.EMPTY_KEY);
         refused(() -> kv.range(RangeRequest.getDefaultInstance()), EtcdError.EMPTY_KEY);
         refused(() -> kv.deleteRange(DeleteRangeRequest.getDefaultInstance()), EtcdError.EMPTY_KEY);
     }
 
     @Test
-    void anUnknownSortOrder() {
+    void rejectsAnUnknownSortOrder() {
         refused(
                 () -> kv.range(RangeRequest.newBuilder()
                         .setKey(copyFromUtf8("k"))
@@ -110,7 +110,7 @@ class BadInputTest {
     }
 
     @Test
-    void negativeNumbersMeanNothingSpecial() {
+    void negativeRevisionAndLimitAreIgnored() {
         kv.put(put("k", "v"));
 
         var answer = kv.range(RangeRequest.newBuilder()
@@ -123,13 +123,13 @@ class BadInputTest {
     }
 
     @Test
-    void aRequestBeyondTheRequestLimit() {
+    void rejectsARequestAboveTheRequestLimit() {
         refused(() -> kv.put(put("k", "x".repeat(1_600_000))), EtcdError.REQUEST_TOO_LARGE);
         kv.put(put("k", "x".repeat(1_500_000)));
     }
 
     @Test
-    void aMessageBeyondTheReceiveLimit() {
+    void rejectsAMessageAboveTheReceiveLimit() {
         String large = "x".repeat(3_000_000);
         tooLarge(() -> kv.put(put("k", large)));
         tooLarge(() -> kv.rangeStream(
@@ -139,7 +139,7 @@ class BadInputTest {
     }
 
     @Test
-    void aMessageBeyondTheReceiveLimitOfAnyOtherService() throws Exception {
+    void otherServicesRejectAMessageAboveTheReceiveLimit() throws Exception {
         String large = "x".repeat(3_000_000);
         tooLarge(() -> AuthGrpc.newBlockingStub(channel)
                 .userDelete(AuthUserDeleteRequest.newBuilder().setName(large).build()));
@@ -203,7 +203,7 @@ class BadInputTest {
     }
 
     @Test
-    void metadataBeyondItsLimit() {
+    void rejectsOversizedMetadata() {
         kv.withInterceptors(metadata(12 << 10)).put(put("k", "v"));
 
         assertThatThrownBy(() -> kv.withInterceptors(metadata(17 << 10)).put(put("k", "v")))
@@ -266,7 +266,7 @@ class BadInputTest {
     }
 
     @Test
-    void anUnknownLease() {
+    void rejectsAnUnknownLease() {
         refused(() -> kv.put(put("k", "v").toBuilder().setLease(77).build()), EtcdError.LEASE_NOT_FOUND);
         var unknown = LeaseGrpc.newBlockingStub(channel)
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(77).build());
@@ -379,7 +379,7 @@ class BadInputTest {
         AlarmRequest list = AlarmRequest.getDefaultInstance();
         assertThat(maintenance.alarm(list).getAlarms(0).getAlarm()).isEqualTo(AlarmType.NOSPACE);
         refused(() -> kv.put(put("small", "v")), EtcdError.NO_SPACE);
-        refused(() -> kv.put(put("", megabyte)), EtcdError.NO_SPACE); // before validation
+        refused(() -> kv.put(put("", megabyte)), EtcdError.NO_SPACE); // the space check precedes validation
         kv.range(RangeRequest.newBuilder().setKey(copyFromUtf8("k0")).build());
         long revision = kv.deleteRange(DeleteRangeRequest.newBuilder()
                         .setKey(ByteString.copyFrom(new byte[1]))
@@ -405,14 +405,14 @@ class BadInputTest {
     }
 
     @Test
-    void aDirectoryInUse() {
+    void refusesToStartOnADataDirectoryInUse() {
         assertThatThrownBy(() -> EmbeddedMember.start(directory, StorageEngine.MEMORY))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("in use");
     }
 
     @Test
-    void newerOrCorruptIdentityFile(@TempDir Path other) throws Exception {
+    void refusesToStartWithANewerOrCorruptIdentityFile(@TempDir Path other) throws Exception {
         Path identity = Files.createDirectories(other.resolve("member")).resolve("identity");
         Files.writeString(identity, "format=3\ncluster-id=1\nmember-id=1\n");
         assertThatThrownBy(() -> starting(other)).hasMessageContaining("newer version");

@@ -34,7 +34,7 @@ public final class EmbeddedMember implements AutoCloseable {
         return channel;
     }
 
-    /** A channel over the loopback device, as other programs have it. The caller shuts it down. */
+    /** Returns a TCP channel over loopback. The caller shuts it down. */
     public ManagedChannel connect() {
         return NettyChannelBuilder.forTarget(server.clientEndpoints().get(0))
                 .usePlaintext()

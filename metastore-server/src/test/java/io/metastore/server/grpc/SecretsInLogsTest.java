@@ -41,7 +41,7 @@ class SecretsInLogsTest {
         try (MetaStoreServer server = MetaStoreServer.builder()
                 .dataDir(directory.resolve("data"))
                 .engine(StorageEngine.ROCKSDB)
-                .option(Flag.WARNING_APPLY_DURATION, "0") // all counts as slow
+                .option(Flag.WARNING_APPLY_DURATION, "0") // logs every request as slow
                 .option(Flag.WARNING_UNARY_REQUEST_DURATION, "1ns")
                 .build()
                 .start()) {

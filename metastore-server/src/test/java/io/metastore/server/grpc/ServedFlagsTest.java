@@ -221,7 +221,7 @@ class ServedFlagsTest {
         }
     }
 
-    /** One and a half election timeouts, in whole heartbeats. */
+    /** The minimum TTL is one and a half election timeouts, rounded to whole heartbeat intervals. */
     @Test
     void minimumLeaseTtlFollowsElectionTimeoutAndHeartbeat() throws Exception {
         Map<Flag, String> slow = Map.of(Flag.HEARTBEAT_INTERVAL, "1000", Flag.ELECTION_TIMEOUT, "5000");

@@ -24,7 +24,7 @@ class ForeignOriginTest {
 
     @ParameterizedTest
     @CsvSource({"ENABLE_CONSOLE, true", "CORS, https://listed.example"})
-    void foreignPagesCannotWrite(Flag flag, String value, @TempDir Path directory) throws Exception {
+    void crossOriginPagesCannotWrite(Flag flag, String value, @TempDir Path directory) throws Exception {
         try (EmbeddedMember member =
                         EmbeddedMember.start(directory, ServerConfig.StorageEngine.MEMORY, Map.of(flag, value));
                 RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {

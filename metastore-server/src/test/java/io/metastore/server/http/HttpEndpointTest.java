@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The plain HTTP side of the port that gRPC clients use too. */
+/** Tests the HTTP endpoints on the client port, which also serves gRPC. */
 @Timeout(30)
 @Tag("member")
 class HttpEndpointTest {
@@ -62,7 +62,7 @@ class HttpEndpointTest {
     }
 
     @Test
-    void healthOfAMemberThatServes() throws Exception {
+    void servingMemberReportsHealthy() throws Exception {
         HttpResponse<String> health = send("GET", "/health");
 
         assertThat(health.statusCode()).isEqualTo(200);
@@ -81,7 +81,7 @@ class HttpEndpointTest {
     }
 
     @Test
-    void aRequestMayNameTheHostInItsFirstLine() throws Exception {
+    void acceptsAnAbsoluteUrlInTheRequestLine() throws Exception {
         try (RawHttp http = new RawHttp(server.clientEndpoints().get(0))) {
             http.sendRaw("GET http://test:2379/health?serializable=true HTTP/1.1\r\nHost: test:2379\r\n\r\n"
                     .getBytes(ISO_8859_1));
@@ -99,7 +99,7 @@ class HttpEndpointTest {
     }
 
     @Test
-    void variablesOfTheProcessAreJson() throws Exception {
+    void debugVarsReturnsJson() throws Exception {
         HttpResponse<String> vars = send("GET", "/debug/vars");
 
         assertThat(vars.statusCode()).isEqualTo(200);

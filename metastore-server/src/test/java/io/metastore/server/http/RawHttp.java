@@ -79,7 +79,7 @@ public final class RawHttp implements AutoCloseable {
     public Answer readHead(String method) throws IOException {
         String status = headLine();
         while (status.isEmpty()) {
-            status = headLine(); // Go ends some empty bodies twice
+            status = headLine(); // Go's HTTP server terminates some empty bodies twice
         }
         if (status.contains(" 100 ")) {
             headLine();
@@ -102,7 +102,7 @@ public final class RawHttp implements AutoCloseable {
         return new Answer(Integer.parseInt(status.split(" ")[1]), headers, "");
     }
 
-    /** The next line of a body, without its end; empty at the end of the body. */
+    /** Returns the next line of the body without its terminator, or an empty string at the end of the body. */
     public String readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int next = readByte(); next >= 0 && next != '\n'; next = readByte()) {

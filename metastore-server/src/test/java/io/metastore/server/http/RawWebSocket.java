@@ -28,7 +28,7 @@ public final class RawWebSocket {
         byte[] bytes = text.getBytes(UTF_8);
         byte[] frame = new byte[bytes.length + 6];
         frame[0] = (byte) 0x81;
-        frame[1] = (byte) (0x80 | bytes.length); // short, and masked with zeros
+        frame[1] = (byte) (0x80 | bytes.length); // a one-byte length, followed by a zero mask
         System.arraycopy(bytes, 0, frame, 6, bytes.length);
         http.sendRaw(frame);
     }

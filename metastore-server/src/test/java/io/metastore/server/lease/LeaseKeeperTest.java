@@ -113,7 +113,7 @@ class LeaseKeeperTest {
         }
     }
 
-    /** A raft log of one member; while held back, entries wait to be applied. */
+    /** A single-member Raft log whose apply the test can pause. */
     private final class FakeLog {
         private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
         private final List<Command> proposed = new ArrayList<>();
@@ -180,7 +180,7 @@ class LeaseKeeperTest {
     }
 
     @Test
-    void newLeaderRenewsOnlyTheLeasesThatItsBacklogKeeps() {
+    void newLeaderDelaysRenewalsThatUnappliedEntriesMayAffect() {
         for (long id = 1; id <= 5; id++) {
             grant(id, 10);
         }
@@ -365,7 +365,7 @@ class LeaseKeeperTest {
     @Test
     void renewalRestoresTheFullTtl() {
         grant(1, 10);
-        assertThat(keeper.renew(1).join()).isEqualTo(10); // before any round
+        assertThat(keeper.renew(1).join()).isEqualTo(10); // before the first expiry check
         advance(Duration.ofSeconds(9));
         assertThat(keeper.renew(1).join()).isEqualTo(10);
         advance(Duration.ofSeconds(9));

@@ -24,7 +24,7 @@ class LogLineTest {
     }
 
     @Test
-    void aLineHasEtcdsKeysAndTheEventsOwn() {
+    void lineHasEtcdsStandardFieldsAndTheEventFields() {
         assertThat(json("lease revoked id={} keys={} by={}", "7f", 3L, null))
                 .isEqualTo("{\"level\":\"warn\",\"ts\":\"TIME\",\"caller\":\"server/Main\",\"msg\":\"lease revoked\","
                         + "\"id\":\"7f\",\"keys\":3,\"by\":\"null\"}\n");

@@ -48,7 +48,7 @@ class ClusterLimitsTest {
     }
 
     @Test
-    void peerCountsAsOldUntilItHasReportedOnce() {
+    void peerCountsAsAnOldReleaseUntilItReportsItsLimits() {
         addPeer(URLS);
         assertThat(restart(DOWN).isUpgrading()).isTrue();
         assertThat(restart(Optional.of(7000L)).isUpgrading()).isFalse();

@@ -14,7 +14,7 @@ class MemoryAccountTest {
     private final MemoryAccount.Share watches = account.share(MemoryUse.WATCHES);
 
     @Test
-    void usesShareOneCapacity() {
+    void watchesRequestsAndResponsesShareOneCapacity() {
         assertThat(watches.tryAcquire(600)).isTrue();
         assertThat(responses.tryAcquire(800)).isTrue();
         assertThat(requests.tryAcquire(200)).isTrue();
@@ -27,7 +27,7 @@ class MemoryAccountTest {
     }
 
     @Test
-    void trafficInFlightDoesNotRefuseResidentState() {
+    void inFlightTrafficDoesNotBlockLongLivedReservations() {
         large.charge(1000);
         requests.charge(600);
 

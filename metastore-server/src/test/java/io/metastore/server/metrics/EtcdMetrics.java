@@ -63,7 +63,7 @@ public final class EtcdMetrics {
         return namesIn(DIFFERENT);
     }
 
-    /** All other families of etcd. */
+    /** Returns etcd's metric families that are documented as neither absent nor different. */
     static Set<String> same() throws Exception {
         Set<String> names = new TreeSet<>(families().keySet());
         absent().forEach(pattern -> names.removeIf(pattern.asMatchPredicate()));

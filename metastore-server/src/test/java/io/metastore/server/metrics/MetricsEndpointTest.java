@@ -68,7 +68,7 @@ class MetricsEndpointTest {
         return response.body();
     }
 
-    /** Series with their labels, and values. */
+    /** Parses the text into values, keyed by series name and labels. */
     private static Map<String, Double> series(String text) {
         Map<String, Double> series = new TreeMap<>();
         text.lines().filter(line -> !line.startsWith("#")).forEach(line -> {
@@ -79,7 +79,7 @@ class MetricsEndpointTest {
     }
 
     @Test
-    void bucketsAreEtcds() throws Exception {
+    void histogramBucketsMatchEtcd() throws Exception {
         assertThat(series(scrape()).keySet())
                 .contains(
                         "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.001\"}",

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MetricsTextTest {
     private final Metrics metrics = new Metrics();
 
-    /** As Go's strconv.FormatFloat(value, 'g', -1, 64) writes them. */
+    /** The expected strings are the output of Go's strconv.FormatFloat(value, 'g', -1, 64). */
     @ParameterizedTest
     @CsvSource({
         "0, 0",

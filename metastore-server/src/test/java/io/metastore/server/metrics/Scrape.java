@@ -114,7 +114,7 @@ public final class Scrape {
         return samples;
     }
 
-    /** The value of a series, which must be there. */
+    /** Returns the value of a series, and fails if it is missing. */
     public double value(String series) {
         Double value = samples.get(series);
         if (value == null) {

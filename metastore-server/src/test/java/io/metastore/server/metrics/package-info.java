@@ -1,4 +1,4 @@
-/** Metrics as a scrape sees them. */
+/** Tests of the metrics that {@code /metrics} exports. */
 @NullMarked
 package io.metastore.server.metrics;
 

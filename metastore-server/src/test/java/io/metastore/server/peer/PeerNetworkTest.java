@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members on loopback, without raft. */
+/** Tests peer RPCs between members on loopback, without Raft. */
 @Timeout(60)
 class PeerNetworkTest {
 
@@ -247,7 +247,7 @@ class PeerNetworkTest {
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
 
         try {
-            for (int half = 0; half < 2; half++) { // each alone fits
+            for (int half = 0; half < 2; half++) { // each half alone is within the limit
                 for (int i = 0; i < 100; i++) {
                     calls.add(second.call(11, "stall", body, Duration.ofMillis(100)));
                 }

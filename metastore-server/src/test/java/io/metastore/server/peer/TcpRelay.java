@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** A TCP proxy in front of a peer port. Its settings affect the bytes that the dialer sends. */
 final class TcpRelay implements AutoCloseable {
-    /** A connection drops everything from this text on, but stays open. */
+    /** Once a connection carries this text, the proxy drops all its further bytes but keeps it open. */
     static final String STALL = "stall-this-connection";
 
     final AtomicInteger accepted = new AtomicInteger();

@@ -5,12 +5,12 @@ import io.metastore.server.tls.TlsConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Ways to call members in tests. */
+/** Creates peer dialers for tests. */
 final class TestDialers {
 
     private TestDialers() {}
 
-    /** For http URLs. */
+    /** Returns a dialer without TLS. */
     static PeerDialer plain() {
         try {
             return new PeerDialer(PeerClientTls.load(TlsConfig.NONE));

@@ -82,9 +82,9 @@ class AbuseIT {
     private static final Duration RECOVERY = FULL ? Duration.ofSeconds(10) : TIMEOUT;
     private static final int PROBES = FULL ? 200 : 20;
     private static final int IN_FLIGHT = 16;
-    /** The heap of 1 GiB, as much again for buffers, and half of it for the engine and the JVM itself. */
+    /** Allows 1 GiB of heap, 1 GiB of buffers, and 512 MiB for the storage engine and the JVM itself. */
     private static final long MAX_RESIDENT_BYTES = 2_560L << 20;
-    /** Connections between members come and go. */
+    /** The tolerance in the socket count, because peer connections open and close during the test. */
     private static final int SPARE_SOCKETS = 4;
 
     private static final String PASSWORD = "the-right-password";
@@ -224,7 +224,7 @@ class AbuseIT {
             }
         });
         meanwhile(1_000_000, "open calls on one connection", times -> send(HostileBytes.openCalls(times)));
-        // A connection that has more than 20,000 of them is closed.
+        // Use five connections, because the member closes one that has more than 20,000 resets.
         meanwhile(100_000, "calls that are reset", times -> send(5, HostileBytes.resets(times / 5)));
         meanwhile(
                 0,
@@ -262,7 +262,7 @@ class AbuseIT {
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
         credentials.put(TOKEN, auth.authenticate(login(PASSWORD)).getToken());
 
-        // Each takes some tens of milliseconds of a core to be compared.
+        // Each password check takes tens of milliseconds of CPU time.
         meanwhile(200, "wrong passwords at once", times -> {
             List<ListenableFuture<?>> logins = new ArrayList<>();
             for (int i = 0; i < times; i++) {

@@ -9,18 +9,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Finds the programs that tests with real processes start: {@code etcd} and {@code etcdctl} in the directory named by
- * {@code METASTORE_ETCD_BIN}, the packaged server in {@code METASTORE_HOME} (default: where the build leaves it). Each may
- * also be given as the system property of the same name in lower case with dots.
+ * Finds the programs that process tests start: {@code etcd} and {@code etcdctl} in the directory named by
+ * {@code METASTORE_ETCD_BIN}, and the packaged server in {@code METASTORE_HOME} (default: the build output). Each
+ * variable may also be given as a system property, in lower case and with dots.
  *
- * <p>What is missing skips the test and says so; with {@code METASTORE_REQUIRE_BINARIES=1} it fails the test, so that a
- * green run cannot hide that nothing was run.
+ * <p>A missing program skips the test with a message. With {@code METASTORE_REQUIRE_BINARIES=1} it fails the test, so
+ * that a build cannot pass without running these tests.
  */
 public final class Binaries {
     /** The name of the packaged server as a {@link Program}. */
     static final String OURS = "metastore";
 
-    /** The variable by which the launcher takes options for its JVM. */
+    /** The environment variable that passes JVM options to the launcher. */
     private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
 
     private Binaries() {}
@@ -36,7 +36,7 @@ public final class Binaries {
         return Program.of("etcd", binary);
     }
 
-    /** An etcd whose bugs are known, 3.4.23 as Debian 12 ships it, in the directory named by METASTORE_OLD_ETCD_BIN. */
+    /** Returns Debian 12's etcd 3.4.23, which has known bugs, from the directory named by METASTORE_OLD_ETCD_BIN. */
     public static Program oldEtcd() {
         String directory = setting("METASTORE_OLD_ETCD_BIN").orElse("");
         Path binary = Path.of(directory, "etcd").toAbsolutePath();
@@ -70,14 +70,14 @@ public final class Binaries {
                 .orElse(server);
     }
 
-    /** A tool of the operating system that a fault needs. */
+    /** Returns the path of a system tool that is needed to inject a fault. */
     public static Path tool(String name) {
         Optional<Path> found = find(name);
         needForFault(found.isPresent(), "%s is not installed".formatted(name));
         return found.orElseThrow();
     }
 
-    /** A tool of the operating system, where there is one of this name. */
+    /** Returns the path of a system tool, if it is installed. */
     public static Optional<Path> find(String name) {
         return Stream.of((System.getenv("PATH") + ":/usr/sbin:/sbin").split(":", -1))
                 .map(directory -> Path.of(directory, name))

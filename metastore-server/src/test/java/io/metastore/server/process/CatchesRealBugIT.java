@@ -39,7 +39,7 @@ class CatchesRealBugIT {
     Path directory;
 
     @Test
-    void theOldEtcdIsCaught() {
+    void detectsTheBugInOldEtcd() {
         assertThat(watchFromTheCompactedDelete(Binaries.oldEtcd()))
                 .extracting(Violation::rule)
                 .contains(Rule.WATCH_IS_COMPLETE);

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members, each a process; each test leaves all three running. */
+/** Tests a cluster of three member processes. Each test leaves all three running. */
 @Timeout(240)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -132,7 +132,7 @@ class ClusterIT {
     }
 
     @Test
-    void aMemberThatIsBehindTheLogGetsASnapshot() throws Exception {
+    void memberThatNeedsTruncatedEntriesGetsASnapshot() throws Exception {
         ProcessMember leader = awaitLeader();
         ProcessMember behind = otherThan(leader);
         behind.kill();
@@ -175,7 +175,7 @@ class ClusterIT {
         Path fetched = snapshots.resolveSibling("download");
         Eventually.Condition whole = () -> !Files.exists(snapshots.resolve("temp")) && bytesIn(snapshots) >= 8 << 20;
 
-        // On a busy machine a step may be over before it is seen.
+        // On a busy machine, the download may complete before the test sees an intermediate step.
         killWhen(behind, "a part has come", () -> whole.met() || bytesIn(fetched) > 0);
         killWhen(behind, "half has come", () -> whole.met() || bytesIn(fetched) > 4 << 20);
         killWhen(behind, "all has come", whole);
@@ -363,7 +363,7 @@ class ClusterIT {
                 put(member, key, 2);
                 acknowledged.add(key);
             } catch (StatusRuntimeException lost) {
-                // Not acknowledged.
+                // The write was not acknowledged.
             }
         }
     }

@@ -104,7 +104,7 @@ class DiskFullIT {
             PutRequest.Builder large = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k1"));
             put(channel, "k0");
             kv(channel).put(large.setValue(ByteString.copyFrom(incompressible)).build());
-            // These grow the state but not the log, so truncating the log frees nothing.
+            // These writes grow the state but not the log, so truncating the log frees nothing.
             for (int i = 0; i < 24; i++) {
                 kv(channel).put(large.clearValue().setIgnoreValue(true).build());
             }
@@ -126,7 +126,7 @@ class DiskFullIT {
 
     /** Only the first member's disk is full. The member list changes, and each member is leader at least once. */
     @Test
-    void takesPartInElections(@TempDir Path directory) throws IOException {
+    void memberWithAFullDiskTakesPartInElections(@TempDir Path directory) throws IOException {
         try (LoopDisk disk = LoopDisk.create(directory.resolve("m1.img"), directory.resolve("m1"));
                 ProcessCluster cluster = new ProcessCluster(Binaries.metastore(), directory, 3).start()) {
             ProcessMember full = cluster.member(0);

@@ -183,7 +183,7 @@ final class EtcdMembershipHistory implements AutoCloseable {
         }
     }
 
-    /** Retries until etcd accepts the request or rejects it for good. */
+    /** Retries until etcd accepts the request or rejects it permanently. */
     private void request(String name, ProcessMember member, Runnable call) throws Exception {
         sync();
         String outcome = Eventually.answer(TIMEOUT, () -> {

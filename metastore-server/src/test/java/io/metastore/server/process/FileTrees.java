@@ -23,7 +23,7 @@ public final class FileTrees {
         }
     }
 
-    /** Whether no file has been written for so long. */
+    /** Whether no file under the root was modified within the given time. */
     static boolean isAtRest(Path root, Duration time) throws IOException {
         Instant since = Instant.now().minus(time);
         for (Path file : files(root)) {

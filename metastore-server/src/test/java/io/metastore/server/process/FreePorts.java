@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Hands out loopback ports that nobody listens on. Below the range from which the kernel picks ports of outgoing
- * connections, so that a member which is down for a moment finds its port free when it comes back.
+ * Allocates free loopback ports below the kernel's ephemeral range, so that no outgoing connection takes the port of a
+ * restarting member.
  */
 public final class FreePorts {
 

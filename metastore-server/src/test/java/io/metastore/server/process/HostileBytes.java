@@ -131,7 +131,7 @@ final class HostileBytes {
         return headers.toByteArray();
     }
 
-    /** A header whose name is in HPACK's static table, which does not go into the dynamic one. */
+    /** Writes an HPACK literal header without indexing, whose name is in the static table. */
     private static void literal(ByteArrayOutputStream headers, byte[] name, String value) {
         headers.writeBytes(name);
         headers.write(value.length());

@@ -2,7 +2,7 @@ package io.metastore.server.process;
 
 import org.junit.jupiter.api.Tag;
 
-/** etcd passes the kill loop: otherwise its checkers are wrong about etcd. */
+/** Runs the kill loop against etcd, to prove that its checks require no more than etcd guarantees. */
 @Tag("slow")
 class KillLoopReferenceIT extends KillLoopContract {
 

@@ -165,7 +165,7 @@ class LauncherIT {
     @ParameterizedTest
     @ValueSource(strings = {"", "xx_XX.UTF-8"})
     void decodesNonAsciiArgumentsWithoutAnInstalledLocale(String locale) throws IOException {
-        // printf makes the bytes: what this JVM would make of the letter depends on its own locale.
+        // Let printf produce the bytes, because this JVM's encoding of the character depends on its locale.
         ProcessBuilder shell = new ProcessBuilder(
                 "sh",
                 "-c",

@@ -38,7 +38,7 @@ final class Leaks {
         }
     }
 
-    /** The files that hold one of these words. Nothing may write to them meanwhile. */
+    /** Returns the files that contain one of the words. No process may write to them during the scan. */
     static List<String> inFiles(Path directory, List<String> words) throws IOException {
         List<String> found = new ArrayList<>();
         try (Stream<Path> files = Files.walk(directory)) {

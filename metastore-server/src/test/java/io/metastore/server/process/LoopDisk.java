@@ -43,7 +43,7 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    /** A new disk whose content is kept in the image file, mounted there. */
+    /** Creates a disk backed by the image file, and mounts it at the mount point. */
     public static LoopDisk create(Path image, Path mountPoint) throws IOException {
         LoopDisk disk = new LoopDisk(image, mountPoint);
         Files.createDirectories(mountPoint);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members, each a process, that speak TLS with each other. */
+/** Tests three member processes that use peer TLS. */
 @Timeout(120)
 class PeerTlsIT {
     private static final Duration BOUND = Duration.ofSeconds(30);

@@ -34,8 +34,9 @@ abstract class PowerCutContract {
 
     /** Shows that the test can fail: it detects the writes lost by a member that does not fsync. */
     @Test
-    void aMemberThatDoesNotSyncIsCaught(@TempDir Path directory) throws IOException {
-        // Without the sync before each load nothing at all would be left, not even to start from.
+    void detectsDataLossWithoutFsync(@TempDir Path directory) throws IOException {
+        // Sync the disk before each load. Otherwise a power cut would also lose the files that the member needs to
+        // start.
         Outcome outcome = run(directory, program().withFlags("--unsafe-no-fsync"), CUTS_WITHOUT_FSYNC, true);
 
         System.out.println("power cuts without fsync, " + program().name() + ", " + outcome.summary);

@@ -47,12 +47,12 @@ public final class ProcessCluster implements AutoCloseable {
         String name = "learner" + (learners.size() + 1);
         ProcessMember learner = new ProcessMember(program, directory.resolve(name)).named(name);
         learners.add(learner.advertising(advertisedPort.applyAsInt(learner)));
-        // A member that joins, or is replaced later, must name all others.
+        // The --initial-cluster of a member that joins or is replaced later must list all members.
         processes().forEach(member -> member.inCluster(initialCluster(), "existing"));
         return learner;
     }
 
-    /** These are not among {@link #members}. */
+    /** Returns the learners, which {@link #members} does not include. */
     public List<ProcessMember> learners() {
         return List.copyOf(learners);
     }
@@ -67,7 +67,7 @@ public final class ProcessCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
-    /** Starts all, and waits until all serve. */
+    /** Starts all members and waits until they serve. */
     public ProcessCluster start() {
         members.forEach(ProcessMember::launch);
         members.forEach(ProcessMember::awaitReady);
@@ -88,7 +88,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        processes().filter(ProcessMember::isAlive).forEach(ProcessMember::kill); // all first, since a close may fail
+        processes().filter(ProcessMember::isAlive).forEach(ProcessMember::kill); // kill all first: close() may throw
         processes().forEach(ProcessMember::close);
     }
 }

@@ -17,10 +17,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member as a process of its own: a real etcd or the packaged server, alone in its cluster, on loopback.
+ * A member in its own process on loopback: a real etcd or the packaged server. By default it forms a single-member
+ * cluster.
  *
- * <p>DOWN until {@link #start}, then UP until it is killed, stopped, or dies. A start takes the same arguments each time.
- * Processes are only ever ended by the id they were started with; what is left at the end of the tests is ended then.
+ * <p>It runs from {@link #start} until it is killed, is stopped or crashes. Every start uses the same arguments.
+ * Processes are killed only by their own PID, and any that remain are killed when the tests finish.
  */
 public final class ProcessMember implements AutoCloseable {
 
@@ -48,7 +49,7 @@ public final class ProcessMember implements AutoCloseable {
     private String peerScheme = "http";
     private @Nullable Process process;
 
-    /** The data directory is the member's alone; its log is kept beside it. */
+    /** The data directory must not be shared. The process's output goes to a file next to it. */
     public ProcessMember(Program program, Path dataDir) {
         this(program, dataDir, dataDir.resolveSibling(dataDir.getFileName() + ".log"));
     }
@@ -156,7 +157,7 @@ public final class ProcessMember implements AutoCloseable {
         return logFrom(logged);
     }
 
-    /** SIGKILL, at once. */
+    /** Sends SIGKILL. */
     public void kill() {
         Process doomed = running();
         doomed.destroyForcibly();
@@ -171,12 +172,12 @@ public final class ProcessMember implements AutoCloseable {
         return doomed.exitValue();
     }
 
-    /** SIGSTOP: the process keeps its sockets and its lock, and does nothing. */
+    /** Sends SIGSTOP. The suspended process keeps its sockets and its file lock. */
     public void pause() {
         signal("STOP");
     }
 
-    /** SIGCONT. */
+    /** Sends SIGCONT. */
     public void resume() {
         signal("CONT");
     }
@@ -287,7 +288,7 @@ public final class ProcessMember implements AutoCloseable {
         }
     }
 
-    /** Starts the process, and waits for nothing. */
+    /** Starts the process without waiting for it to become ready. */
     public void launch() {
         logged = logSize();
         if (isAlive()) {

@@ -100,7 +100,10 @@ class RandomDamageIT {
         FileTrees.copy(copy, data);
     }
 
-    /** Starts the member, writes, and kills it once the log is marked stable. Returns the store's contents. */
+    /**
+     * Starts the member, writes, and kills it once the log has recorded its synced position. Returns the store's
+     * contents.
+     */
     private static List<Object> live(ProcessMember member, Random random, long lease) {
         ManagedChannel channel = member.start().channel();
         try {

@@ -23,7 +23,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
     private boolean ended;
     private ClientCallStreamObserver<WatchRequest> stream;
 
-    @SuppressWarnings("NullAway.Init") // set in beforeStart, which comes first
+    @SuppressWarnings("NullAway.Init") // beforeStart sets the field before any use
     private RecordedWatch(WatchCreateRequest request) {
         this.request = request;
     }
@@ -74,7 +74,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         return 0;
     }
 
-    /** The newest revision not above this one that deleted something; 0 if none came. */
+    /** Returns the revision of the newest delete event up to {@code atMost}, or 0 if there is none. */
     public synchronized long lastDeletion(long atMost) {
         for (int i = responses.size() - 1; i >= 0; i--) {
             List<Event> events = responses.get(i).getEventsList();
@@ -88,7 +88,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         return 0;
     }
 
-    /** When each of the responses came, in nanoTime. */
+    /** Returns the nanoTime at which each response arrived. */
     public synchronized List<Long> arrivals() {
         return List.copyOf(arrivals);
     }
@@ -140,7 +140,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
         try {
             stream.onNext(message);
         } catch (IllegalStateException ended) {
-            // as in onError
+            // The server was killed. The responses so far remain valid.
         }
     }
 }

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A snapshot of either server, restored by either one's tool, is the same store. */
+/** Snapshots of etcd and MetaStore restore to the same store, with either server's restore tool. */
 @Tag("compat")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class SnapshotIT {
@@ -62,7 +62,7 @@ class SnapshotIT {
 
     /** The exit code and output of a command. */
     private record Run(int exitCode, String out, String err) {
-        /** The last line, which says what is wrong. */
+        /** Returns the last line, which holds the error message. */
         String error() {
             return err.lines()
                     .filter(line -> line.startsWith("Error: "))
@@ -287,7 +287,7 @@ class SnapshotIT {
                             .build());
             Random random = new Random(1);
             for (int i = 0; i < 150; i++) {
-                // Together they take more than one leaf.
+                // Together, the values span several bbolt leaf pages.
                 byte[] value = new byte[random.nextInt(20) == 0 ? 200_000 : 50];
                 random.nextBytes(value);
                 ByteString key = text("k" + random.nextInt(50));
@@ -330,7 +330,7 @@ class SnapshotIT {
         }
     }
 
-    /** Everything a client can see but ids and the time left; the first line is the revision. */
+    /** Returns all client-visible state except IDs and remaining TTLs. The first line is the revision. */
     private static List<String> contents(ProcessMember member) {
         ManagedChannel channel = member.channel();
         try {

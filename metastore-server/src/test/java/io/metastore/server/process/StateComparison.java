@@ -35,7 +35,7 @@ public final class StateComparison {
     private final List<Violation> violations = new ArrayList<>();
     private long compactRevision = -1;
 
-    /** Reads through the channel, from the member's own state. */
+    /** The comparison reads the member's local state through the channel. */
     public StateComparison(String when, ManagedChannel channel, EventLog log) {
         this.when = when;
         this.channel = channel;

@@ -31,7 +31,8 @@ class VolumeIT {
             assertThat(Files.getPosixFilePermissions(data.resolve("member")))
                     .isEqualTo(PosixFilePermissions.fromString("rwx------"));
             assertThat(data.resolve("member/wal")).isDirectory();
-            Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------")); // close() checks it
+            // Closing the member checks the mode of its data directory.
+            Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwx------"));
         }
     }
 
@@ -61,7 +62,7 @@ class VolumeIT {
         }
     }
 
-    /** The shell spells the name, so that this JVM's locale does not matter. */
+    /** The shell's printf produces the directory name, so that this JVM's locale does not matter. */
     private Program withDataDir(String printfFormat) {
         return through(
                 "sh", "-c", "exec \"$@\" --data-dir=\"$0/$(printf '" + printfFormat + "')\"", directory.toString());

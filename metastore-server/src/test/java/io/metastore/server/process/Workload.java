@@ -13,8 +13,8 @@ import java.util.Random;
 import java.util.stream.LongStream;
 
 /**
- * Generates random requests that a checker can trace. Each value is the call ID, a dot and padding. A request that
- * deletes also puts a marker.
+ * Generates random requests whose effects a checker can trace. Each value is the call ID, a dot and padding. A request
+ * that deletes also puts a marker key that identifies the call.
  */
 public final class Workload {
 
@@ -31,7 +31,7 @@ public final class Workload {
         this.client = client;
     }
 
-    /** The ids of the leases that must be there, granted for ever. */
+    /** Returns the IDs of the leases that the workload needs. They must not expire during the run. */
     public static List<Long> leases() {
         return LongStream.rangeClosed(1, LEASES).boxed().toList();
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class LoopContextTest {
     @Test
-    void endOfTurnTaskRunsAfterTasksQueuedMeanwhile() throws Exception {
+    void endOfIterationTaskRunsAfterTasksQueuedMeanwhile() throws Exception {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         try {
             EventLoop loop = loops.next();
@@ -38,7 +38,7 @@ class LoopContextTest {
     }
 
     @Test
-    void aThreadWithoutAnEventLoopHasNoTurn() {
+    void threadWithoutAnEventLoopCannotDeferTasks() {
         assertThat(LoopContext.endOfTurn()).isNull();
     }
 }

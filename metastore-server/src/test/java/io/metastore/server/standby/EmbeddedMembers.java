@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 
 /** MetaStore members in this JVM. The second one uses the in-memory engine. */
 final class EmbeddedMembers implements Members {
-    /** They apply from the next start on. */
+    /** Changes to these flags take effect at the next start. */
     final Map<Flag, String> flags = new EnumMap<>(Map.of(
             Flag.UNSAFE_NO_FSYNC,
             "true",

@@ -29,7 +29,7 @@ final class RandomLoad {
         this.random = new Random(seed);
     }
 
-    /** Sends requests until this many have succeeded. Others meet a failed member or an expired lease. */
+    /** Sends requests until this many have succeeded. Some fail because a member is down or a lease has expired. */
     void run(int requests) throws Exception {
         for (int i = 0; i < requests; i++) {
             Eventually.answer(Client.BOUND, () -> {

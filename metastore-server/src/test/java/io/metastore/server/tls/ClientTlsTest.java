@@ -206,7 +206,7 @@ class ClientTlsTest {
 
     /** The host whitelist applies only where TLS does not verify the host name. */
     @Test
-    void hostsNeedNotBeListedInEitherVersionOfHttp() throws Exception {
+    void hostWhitelistIsIgnoredOverTlsInBothHttpVersions() throws Exception {
         start(Map.of(Flag.HOST_WHITELIST, "other"));
         SSLContext tls = jdk(ca, null);
         for (HttpClient.Version version : HttpClient.Version.values()) {
@@ -267,7 +267,7 @@ class ClientTlsTest {
         }
     }
 
-    /** As in etcd, where the gateway's own certificate would be seen. */
+    /** etcd behaves the same way, because its gRPC server sees the gateway's certificate instead of the client's. */
     @Test
     void certificateDoesNotAuthenticateAUserThroughTheGateway() throws Exception {
         startMutual(Map.of());
@@ -453,7 +453,7 @@ class ClientTlsTest {
 
     /** Otherwise every file change and every closed member would leak native memory. */
     @Test
-    void aContextThatWasReplacedIsFreedByTheCollector() throws Exception {
+    void replacedTlsContextIsGarbageCollected() throws Exception {
         assumeThat(OpenSsl.isAvailable()).isTrue();
         SelfSigned made = new SelfSigned(directory.resolve("made"), List.of("localhost"), 1);
         TlsConfig config = TlsConfig.verifyingNobody(made, List.of(), List.of("TLSv1.3"));
@@ -538,10 +538,10 @@ class ClientTlsTest {
     private int answerToHello(int minor) throws IOException {
         ByteBuffer hello = ByteBuffer.allocate(76);
         hello.put(new byte[] {HANDSHAKE, 3, 1, 0, 71, 1, 0, 0, 67, 3, (byte) minor});
-        hello.put(new byte[32]); // random, and below: no session, two cipher suites, no compression, extensions
+        hello.put(new byte[32]); // the client random; then no session, two cipher suites, no compression, extensions
         hello.put(new byte[] {0, 0, 4, (byte) 0xc0, 0x2b, (byte) 0xc0, 0x09, 1, 0, 0, 22});
         hello.put(new byte[] {0, 10, 0, 4, 0, 2, 0, 23}); // the curve P-256
-        hello.put(new byte[] {0, 11, 0, 2, 1, 0}); // its points, not compressed
+        hello.put(new byte[] {0, 11, 0, 2, 1, 0}); // uncompressed EC points
         hello.put(new byte[] {0, 13, 0, 4, 0, 2, 4, 3}); // ECDSA with SHA-256
         try (Socket socket = new Socket()) {
             socket.connect(address());
@@ -562,7 +562,7 @@ class ClientTlsTest {
     }
 
     @Test
-    void aPlainPortClosesHandshakes() throws Exception {
+    void plaintextPortClosesTlsConnections() throws Exception {
         start(Map.of(
                 Flag.LISTEN_CLIENT_URLS, "http://127.0.0.1:0",
                 Flag.ADVERTISE_CLIENT_URLS, "http://127.0.0.1:0"));

@@ -103,7 +103,7 @@ class ProviderFallbackTest {
     }
 
     @Test
-    void otherClientsOnTheHostDoNotUseUpTheRetry() throws Exception {
+    void jdkFallbackSurvivesOtherHandshakesFromTheSameHost() throws Exception {
         TlsConfig config = config(ca.issue(), TLS_1_3);
         ServerTls server = ServerTls.load(config, Runnable::run);
         PeerClientTls unusual = PeerClientTls.load(config(ca.issue("secp521r1"), TLS_1_3));

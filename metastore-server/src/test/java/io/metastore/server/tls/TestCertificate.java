@@ -70,7 +70,7 @@ final class TestCertificate {
         return with(Extension.basicConstraints, true, new BasicConstraints(true));
     }
 
-    /** A certificate without extensions has version 1. */
+    /** Adds an extension. A certificate without extensions is X.509 version 1. */
     TestCertificate with(ASN1ObjectIdentifier type, boolean critical, ASN1Encodable value) throws IOException {
         extensions.put(type, Extension.create(type, critical, value));
         return this;

@@ -30,7 +30,7 @@ class ConnectionBuffersTest {
     }
 
     @Test
-    void oneBufferIsWidened() {
+    void onlyTheNextBufferOfTheGivenSizeIsEnlarged() {
         ConnectionBuffers.Room room = buffers.widenNext(10, 100);
 
         assertThat(sizeOf(11)).isEqualTo(11);
@@ -41,7 +41,7 @@ class ConnectionBuffersTest {
     }
 
     @Test
-    void noBufferIsWidenedAfterTheRequestIsWithdrawn() {
+    void noBufferIsEnlargedAfterTheRequestIsWithdrawn() {
         buffers.widenNext(10, 100);
         buffers.widenNone();
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** HTTP/2 as proxies and paused or eager clients use it. */
+/** Tests HTTP/2 traffic from proxies, from paused clients and from clients that flood the server. */
 @Timeout(120)
 @Tag("member")
 class Http2ClientsTest {

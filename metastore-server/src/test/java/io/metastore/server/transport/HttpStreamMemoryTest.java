@@ -37,7 +37,7 @@ class HttpStreamMemoryTest {
     }
 
     @Test
-    void requestsAreLimitedByTheAccount() {
+    void requestsAreLimitedByTheMemoryBudget() {
         int open = 0;
         while (admission.tryOpenRequest()) {
             open++;

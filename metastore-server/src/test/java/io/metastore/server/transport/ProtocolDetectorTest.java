@@ -115,7 +115,7 @@ class ProtocolDetectorTest {
     }
 
     @Test
-    void bytesMayComeOneByOne() {
+    void detectsTheProtocolWhenBytesArriveOneByOne() {
         EmbeddedChannel connection = connection(true, true);
         for (byte next : "PROPFIND /".getBytes(US_ASCII)) {
             connection.writeInbound(Unpooled.wrappedBuffer(new byte[] {next}));
@@ -133,7 +133,7 @@ class ProtocolDetectorTest {
     }
 
     @Test
-    void aPortWithoutGrpcClosesPrefaces() {
+    void portWithoutGrpcClosesOnAnHttp2Preface() {
         EmbeddedChannel connection = connection(true, false);
         connection.writeInbound(bytes(PREFACE));
         assertThat(connection.isOpen()).isFalse();
@@ -223,7 +223,7 @@ class ProtocolDetectorTest {
         connection.writeInbound(bytes("\u0016\u0003\u0001"));
         ChannelHandlerContext handshake = connection.pipeline().context(SslHandler.class);
 
-        handshake.fireUserEventTriggered(SslHandshakeCompletionEvent.SUCCESS); // of a client without a certificate
+        handshake.fireUserEventTriggered(SslHandshakeCompletionEvent.SUCCESS); // the client sent no certificate
         handshake.fireChannelRead(bytes("GET /health HTTP/1.1\r\n\r\n"));
 
         assertThat(plain).isEmpty();

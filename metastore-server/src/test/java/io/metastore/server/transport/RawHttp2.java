@@ -103,7 +103,7 @@ final class RawHttp2 implements AutoCloseable {
         return frame;
     }
 
-    /** Skips all other frames. */
+    /** Waits for a frame of this type on the stream, and skips all other frames. */
     String await(byte type, int stream) throws IOException {
         while (true) {
             Frame frame = read();

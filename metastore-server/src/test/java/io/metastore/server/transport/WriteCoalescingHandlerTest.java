@@ -117,7 +117,10 @@ class WriteCoalescingHandlerTest {
         assertThat(passed.get(0)).isSameAs(alone);
     }
 
-    /** The socket's copy could run out of memory, and later buffers would still be sent. */
+    /**
+     * Otherwise the socket would copy heap buffers itself. That copy could run out of memory, and later buffers would
+     * still be sent.
+     */
     @Test
     void socketReceivesOnlyDirectBuffers() {
         ByteBuf large = Unpooled.wrappedBuffer(new byte[WriteCoalescingHandler.MAX_JOINED_BYTES + 1]);

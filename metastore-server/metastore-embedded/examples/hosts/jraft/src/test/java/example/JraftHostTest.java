@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class JraftHostTest {
     @Test
     @MetaStoreTest
-    void hostKeepsBoltWhileAMemberRuns() {
+    void applicationsJraftKeepsItsBoltTransportWhileAMemberRuns() {
         // Neither object opens a socket.
         assertEquals(
                 BoltRpcServer.class,

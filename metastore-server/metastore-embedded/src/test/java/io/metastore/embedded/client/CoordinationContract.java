@@ -78,7 +78,7 @@ abstract class CoordinationContract {
     }
 
     @Test
-    void expiredLeaderIsFencedAndSucceeded() throws Exception {
+    void expiredLeaderIsFencedAndReplaced() throws Exception {
         assertThat(client.leader("lock")).isEmpty();
         Leadership first = client.campaign("lock", "a");
         CompletableFuture<Leadership> second = client.async().campaign("lock", "b");

@@ -31,7 +31,7 @@ class FailoverTest {
 
     @Test
     @MetaStoreTest(members = 3, auth = true, tls = true)
-    void leavesAPartitionedAndACrashedMember(TestCluster cluster) throws Exception {
+    void failsOverFromPartitionedAndCrashedMembers(TestCluster cluster) throws Exception {
         try (RemoteClient client = MetaStore.remote(cluster.clientEndpoints())
                 .trustedCa(cluster.certificate())
                 .credentials(TestCluster.ROOT_USER, TestCluster.ROOT_PASSWORD)
@@ -59,7 +59,7 @@ class FailoverTest {
 
     @Test
     @MetaStoreTest
-    void leavesASilentConnectionAndRepeatsOnlyTheRead(URI endpoint) throws Exception {
+    void failsOverFromASilentConnectionAndRetriesOnlyTheRead(URI endpoint) throws Exception {
         try (Relay relay = new Relay(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint())) {
             client.watch("k", events::add);
@@ -135,7 +135,7 @@ class FailoverTest {
 
     @Test
     @MetaStoreTest
-    void watchFailsAndCacheReloadsWhenTheClusterGoesBackInTime(URI endpoint) throws Exception {
+    void watchFailsAndCacheReloadsWhenTheRevisionDecreases(URI endpoint) throws Exception {
         try (TestCluster restored = TestCluster.start(1);
                 Relay relay = new Relay(endpoint);
                 RemoteClient client = MetaStore.connect(relay.endpoint());

@@ -30,7 +30,7 @@ public final class Relay implements AutoCloseable {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** Applies to new connections. */
+    /** Forwards new connections to another address. */
     void redirect(URI other) {
         target = other;
     }

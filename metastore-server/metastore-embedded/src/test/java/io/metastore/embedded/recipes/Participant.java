@@ -18,7 +18,7 @@ final class Participant implements LeaderLatch.Listener {
     final List<Leadership> terms = new CopyOnWriteArrayList<>();
     final List<Long> observedTokens = new CopyOnWriteArrayList<>();
     final Map<String, KeyValue> replayed = new ConcurrentSkipListMap<>();
-    /** E for each election and L for each loss. */
+    /** Records E when this instance is elected and L when it loses leadership. */
     final List<String> transitions = new CopyOnWriteArrayList<>();
 
     final String key;

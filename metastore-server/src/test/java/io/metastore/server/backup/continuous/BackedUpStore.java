@@ -57,7 +57,7 @@ final class BackedUpStore implements AutoCloseable {
         this(history, root, data, new MemoryEngine(), null);
     }
 
-    /** Does not start the backup. */
+    /** Creates the store without starting the backup. */
     BackedUpStore(Path root, Path scratch, KvEngine engine) throws IOException {
         this(1, root, Files.createTempDirectory(scratch, "data"), engine, null);
     }
@@ -95,7 +95,7 @@ final class BackedUpStore implements AutoCloseable {
                 () -> false);
     }
 
-    /** Unlike a member, waits for the threads however slow the disk is. */
+    /** Stops the backup. Unlike a member, waits for the backup threads without a timeout. */
     void stopBackup() {
         backup.close();
         threads.forEach(Uninterruptibles::joinUninterruptibly);
@@ -163,7 +163,7 @@ final class BackedUpStore implements AutoCloseable {
         state.commit(index, 1);
     }
 
-    /** Waits until the age metric reports that the present is restorable. */
+    /** Waits until the backup age metric shows that the current state can be restored. */
     void awaitBackup() {
         long start = System.nanoTime();
         Eventually.await(BOUND, () -> "a current backup", () -> {
@@ -173,7 +173,7 @@ final class BackedUpStore implements AutoCloseable {
         });
     }
 
-    /** Puts each key in an increment of its own. */
+    /** Puts the keys so that each is in a separate incremental backup file. */
     void putEach(String... keys) {
         for (String key : keys) {
             apply(put(key, 0));

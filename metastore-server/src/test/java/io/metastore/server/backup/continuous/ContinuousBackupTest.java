@@ -412,7 +412,7 @@ class ContinuousBackupTest {
         continueFrom(3, 2);
         store.apply(put("a", 0), put("a", 0), put("a", 0));
         store.awaitBackup();
-        continueFrom(5, 3); // inside an entry
+        continueFrom(5, 3); // the revision is in the middle of a Raft entry
         store.putEach("x");
 
         assertThat(run("verify").output())
@@ -549,7 +549,7 @@ class ContinuousBackupTest {
 
     @Test
     void hungDirectoryBlocksNeitherWritesNorShutdown() {
-        synchronized (store.directory) { // hangs the creation of the next chain
+        synchronized (store.directory) { // blocks the creation of the next backup chain
             store.backup.listener().stateReplaced();
             long hung = System.nanoTime();
             store.awaitWriterIn("IncrementLoop.open");
@@ -561,7 +561,7 @@ class ContinuousBackupTest {
 
             assertThat(System.nanoTime() - hung).isLessThan(store.backup.age().toNanos());
             EntryBuffer.Taken held = ((EntryBuffer) store.backup.listener()).take();
-            assertThat(held.entries()).hasSize(11); // 1 MiB
+            assertThat(held.entries()).hasSize(11); // about 1 MiB of entries
             assertThat(held.endReason()).contains("slower than the writes");
         }
     }

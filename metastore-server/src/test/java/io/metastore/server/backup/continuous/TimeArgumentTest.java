@@ -49,7 +49,7 @@ class TimeArgumentTest {
         "1 month ago,expected a time",
         "10m,expected a time"
     })
-    void refusesToGuess(String text, String message) {
+    void rejectsAmbiguousOrInvalidTimes(String text, String message) {
         assertThatThrownBy(() -> TimeArgument.parse(text, NOW)).hasMessageContainingAll(text, message);
     }
 }

@@ -68,7 +68,7 @@ class UndoTest {
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(2).build());
         awaitBackup(compacted);
         stop();
-        start("data", false); // only the cluster has the next two revisions
+        start("data", false); // the next two revisions are not backed up
         write(put("d/late", "new", 0));
         write(delete("d/late"));
         List<String> before = contents();

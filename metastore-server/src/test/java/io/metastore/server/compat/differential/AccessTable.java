@@ -40,7 +40,7 @@ import java.util.function.Function;
 final class AccessTable {
     private static final String ADMIN = "admin";
     private static final String LINE = "%-12s%-12s%-12s%-12s%-12s%-12s%s";
-    /** "other-keys" may read and write from m to n. */
+    /** The kinds of caller. The user "other-keys" may read and write the range [m, n). */
     private static final List<String> CALLERS = List.of("nobody", "garbage", "expired", "no-role", "other-keys", ADMIN);
 
     /**

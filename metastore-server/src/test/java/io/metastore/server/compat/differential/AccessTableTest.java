@@ -31,7 +31,7 @@ class AccessTableTest {
     }
 
     @Test
-    void everyMethodHasALine() throws Exception {
+    void accessTableCoversEveryMethod() throws Exception {
         assertThat(AccessTable.expected())
                 .contains(EveryMethod.served().stream()
                         .map(MethodDescriptor::getBareMethodName)

@@ -26,7 +26,7 @@ record Answer(List<Message> messages, Status.Code code, String text) {
         return new Answer(others, code, text);
     }
 
-    /** The one message of a call that went well. */
+    /** Returns the only response message of a successful call. */
     <T extends Message> T message(Class<T> type) {
         return type.cast(messages.get(messages.size() - 1));
     }

@@ -182,7 +182,10 @@ final class AuthGenerator {
         }
     }
 
-    /** No more to one role than etcd keeps in a fixed order: {@link KnownDifference#PERMISSIONS_OF_EQUAL_KEYS}. */
+    /**
+     * Grants a permission, but only up to the number per role that etcd lists in a stable order. See
+     * {@link KnownDifference#PERMISSIONS_OF_EQUAL_KEYS}.
+     */
     private void grant(String caller, String role) {
         if (granted.getOrDefault(role, 0) < MAX_PERMISSIONS) {
             if (users.call(caller, AuthGrpc.getRoleGrantPermissionMethod(), grant(role))

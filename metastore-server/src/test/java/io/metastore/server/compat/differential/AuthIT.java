@@ -36,7 +36,7 @@ class AuthIT {
      * access to other keys and with the root role.
      */
     @Test
-    void everyMethodForEveryCaller() {
+    void authorizationMatchesEtcdForEveryMethodAndCaller() {
         try (ProcessMember a = member(Binaries.etcd(), "a");
                 ProcessMember b = member(Binaries.metastore(), "b");
                 Side first = new Side("etcd", a, ProcessMember::channel);

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** Calls with users: each side has its own tokens for them. */
+/** Makes authenticated calls on both servers, each of which issues its own tokens. */
 final class AuthRun {
     static final String NOBODY = "";
     /** A malformed token. A well-formed one could make the server wait for the log index in it. */
@@ -100,7 +100,7 @@ final class AuthRun {
         passwords.put(user, password);
     }
 
-    /** A root user that can log in, and auth on. */
+    /** Creates the root user and enables auth. */
     void enableWithRoot() {
         AuthUserAddRequest root =
                 AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build();

@@ -88,7 +88,7 @@ class DifferentialIT {
                 Binaries.metastore(),
                 OF_QUEUES,
                 run -> run.repeat(OF_QUEUES, new QueueGenerator(SEED, run, new QueueRun(run))::step));
-        calls.remove(KVGrpc.getRangeMethod().getFullMethodName()); // many per step, to find the waiters
+        calls.remove(KVGrpc.getRangeMethod().getFullMethodName()); // mostly polls for waiters
         TALLY.add(calls);
     }
 

@@ -80,7 +80,7 @@ class DifferentialRegressionIT {
         }
     }
 
-    /** A delete "from this key on" does not count as touching the key that the same txn puts, so both happen. */
+    /** etcd's duplicate key check ignores open-ended deletes, so one txn can delete a key and put it again. */
     @Test
     void keyPutAgainInTheRevisionThatDeletedItHasNoPreviousValue() {
         put("k1", "old");
@@ -109,7 +109,10 @@ class DifferentialRegressionIT {
         watches.close(run.fence());
     }
 
-    /** If no key is kept, etcd hashes every record left by compaction. It does not count such a key as kept. */
+    /**
+     * If no key is live, etcd hashes every record left by compaction. A key that was deleted and put again in one
+     * revision does not count as live.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"k1", "new"})
     void hashOfARevisionThatDeletesAllAndPutsAKey(String key) {
@@ -155,9 +158,9 @@ class DifferentialRegressionIT {
                         .build()));
     }
 
-    /** These are above the receive limit, and our transport lets them through. */
+    /** The requests exceed etcd's receive limit, but MetaStore's transport does not reject them. */
     @Test
-    void largeRequestsToOtherServicesThanKv() {
+    void oversizedNonKvRequestsMatchEtcd() {
         ByteString large = ByteString.copyFrom(new byte[3 << 20]);
         String text = large.toStringUtf8();
         for (Rpc rpc : List.of(
@@ -198,7 +201,7 @@ class DifferentialRegressionIT {
     }
 
     @Test
-    void healthOfAnotherService() {
+    void healthCheckOfAnUnknownServiceMatchesEtcd() {
         run.call(Rpc.of(
                 HealthGrpc.getCheckMethod(),
                 HealthCheckRequest.newBuilder().setService("other").build()));

@@ -15,7 +15,7 @@ import java.util.Random;
 /** Chooses the next step. The same seed and responses produce the same steps. */
 final class Generator {
 
-    /** While an alarm is on, most writes are refused; it is not left on for long. */
+    /** Limits the steps for which an alarm stays active, because it rejects most writes. */
     private static final int ALARM_STEPS = 40;
 
     private static final int LEASE_IDS = 40;
@@ -44,7 +44,7 @@ final class Generator {
         if (random.nextInt(400) == 0) {
             return new Step.Http(random.nextBoolean() ? "/health" : "/version");
         }
-        // While most writes are refused, there is nothing for watches to see.
+        // Skip watch steps during an alarm, which rejects most writes.
         Step watch = knowledge.alarmed() ? null : watches.next(knowledge, mix);
         return watch != null ? watch : new Step.Call(request(knowledge));
     }
@@ -127,7 +127,7 @@ final class Generator {
         return Rpc.of(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
     }
 
-    /** Grants leases that outlast the run. A separate episode covers expiry. */
+    /** Returns a grant for a lease that outlasts the run. {@link Episodes} covers expiry. */
     private LeaseGrantRequest grant() {
         long id = random.nextInt(20) == 0 ? random.nextLong() : 1 + random.nextInt(LEASE_IDS);
         long ttl =

@@ -6,7 +6,7 @@ import java.util.Random;
 /** Random keys, ranges and values: few enough that requests collide, and varied enough to cover edge cases. */
 final class Keys {
 
-    /** A range as requests give it. */
+    /** The key and range end of a request. */
     record Range(ByteString key, ByteString end) {}
 
     static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
@@ -75,7 +75,7 @@ final class Keys {
         return new Range(key(), key()); // half are empty or inverted
     }
 
-    /** A range that leaves most keys alone. */
+    /** Returns a range that covers only a few keys. */
     Range smallRange() {
         int choice = random.nextInt(100);
         if (choice < 70) {

@@ -44,7 +44,7 @@ final class Knowledge {
         return compacted;
     }
 
-    /** All compact revisions, oldest first: their hashes are kept by a server for a while. */
+    /** Returns all compact revisions, oldest first. A server keeps the hashes of the most recent ones. */
     List<Long> compactions() {
         return compactions;
     }
@@ -72,8 +72,8 @@ final class Knowledge {
     }
 
     /**
-     * True if a transaction may have deleted a key in this revision and put it again. etcd 3.7.3 loses such a key when it
-     * compacts to just this revision, and does not survive the next read of it.
+     * Whether a transaction may have deleted a key and put it again in this revision. etcd 3.7.3 loses such a key when
+     * it compacts at exactly this revision, and crashes on the next read of the key.
      */
     boolean mayHoldReplacedKeys(long revision) {
         return replacements.contains(revision);

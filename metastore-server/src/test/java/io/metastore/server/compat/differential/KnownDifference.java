@@ -185,7 +185,7 @@ enum KnownDifference {
         return Stream.of(values()).anyMatch(each -> each.excuses(rpc, first, second, knowledge));
     }
 
-    /** Applies all entries, in order. */
+    /** Normalizes the responses with every known difference, in order. */
     static Pair levelAll(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
         Pair levelled = pair;
         for (KnownDifference difference : values()) {

@@ -9,7 +9,7 @@ import io.metastore.api.rpc.RangeRequest;
 import java.util.List;
 import java.util.Random;
 
-/** Random single requests on keys: every option, and the mistakes that each allows. */
+/** Generates random KV requests that use every option, with valid and invalid values. */
 final class KvGenerator {
 
     private static final long UNKNOWN_LEASE = 987_654_321;

@@ -48,7 +48,7 @@ final class Lie {
         return applies.test(message);
     }
 
-    /** The messages to send in place of this one. */
+    /** Returns the messages to send in place of this one. */
     List<Message> change(Message message) {
         return change.apply(message);
     }

@@ -89,7 +89,7 @@ final class LockStep {
         });
     }
 
-    /** Steps that another generator chooses, and makes by {@link #call}. */
+    /** Repeats a step of another generator, which sends its requests through {@link #call}. */
     void repeat(int times, Runnable step) {
         reporting(() -> {
             for (; steps < times; steps++) {
@@ -211,7 +211,7 @@ final class LockStep {
                 compact(call.rpc());
             } else {
                 if (call.rpc().request() instanceof AlarmRequest alarm && alarm.getAction() == AlarmAction.ACTIVATE) {
-                    mix.barrier(fence()); // an alarm can block the fence put
+                    mix.barrier(fence()); // an alarm can reject the put in fence()
                 }
                 call(call.rpc());
             }

@@ -59,7 +59,7 @@ final class LyingProxy implements AutoCloseable {
         }
     }
 
-    /** A channel to the proxy, which closes with it. */
+    /** Returns a channel to the proxy. Closing the proxy closes the channel. */
     ManagedChannel channel() {
         return InProcessChannelBuilder.forName(name)
                 .maxInboundMessageSize(Integer.MAX_VALUE)

@@ -19,7 +19,7 @@ import io.metastore.api.rpc.MoveLeaderRequest;
 import io.metastore.api.rpc.StatusRequest;
 import java.util.Random;
 
-/** Random requests about the cluster, its members and their stores as a whole. */
+/** Generates random Cluster and Maintenance requests. */
 final class MaintenanceGenerator {
     private static final String[] VERSIONS = {"3.6", "3.6.0", "3.5.0", "3.7", "4", ""};
 

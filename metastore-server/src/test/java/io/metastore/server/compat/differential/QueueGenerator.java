@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 
-/** Random callers of a few locks and elections. Each has a lease, and may lose it, cancel or use another's key. */
+/**
+ * Generates random lock and election calls. Each caller has a lease, and may lose it, cancel its call or use another
+ * caller's key.
+ */
 final class QueueGenerator {
     private static final int LEASES = 4;
     private static final long UNKNOWN_LEASE = 0xabcdef;

@@ -68,7 +68,7 @@ final class Recording {
         settled = cancels.isEmpty() && request.getStartRevision() <= lastRevisionKnown();
     }
 
-    /** The events so far were compared and need not be kept. */
+    /** Discards the events that have already been compared. */
     void forgetEvents() {
         events.clear();
     }
@@ -78,7 +78,7 @@ final class Recording {
         cancels.add(response);
     }
 
-    /** A progress response of this watch, or, with watch id -1, of its whole stream. */
+    /** Records a progress notification for this watch or, with watch ID -1, for its whole stream. */
     void progress(WatchResponse response) {
         long revision = response.getHeader().getRevision();
         check(cancels.isEmpty(), "no progress after a cancel", response);

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** A call as both sides get it: a method, its requests in order, then the half-close; and metadata. */
+/** A call to send to both servers: its method, its metadata and the requests that precede the half-close. */
 record Rpc(MethodDescriptor<Message, Message> method, List<Message> requests, Map<String, String> metadata) {
 
     private static final int DEADLINE_SECONDS = 60;
@@ -27,7 +27,7 @@ record Rpc(MethodDescriptor<Message, Message> method, List<Message> requests, Ma
         metadata = Map.copyOf(metadata);
     }
 
-    @SuppressWarnings("unchecked") // every marshaller of ours is one of protobuf messages
+    @SuppressWarnings("unchecked") // all methods have protobuf messages
     static Rpc of(MethodDescriptor<?, ?> method, Message... requests) {
         return new Rpc((MethodDescriptor<Message, Message>) method, List.of(requests), Map.of());
     }

@@ -22,7 +22,7 @@ import java.util.Objects;
  */
 final class SortTies {
 
-    /** Up to here Go sorts by insertion, which is stable. */
+    /** Up to this length, Go uses insertion sort, which is stable. */
     private static final int STABLE_UP_TO = 12;
 
     private static final Comparator<ByteString> BYTES = ByteString.unsignedLexicographicalComparator();

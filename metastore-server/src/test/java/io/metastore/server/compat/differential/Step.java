@@ -12,7 +12,7 @@ sealed interface Step {
         }
     }
 
-    /** A plain GET of the client port, as probes do it. */
+    /** An HTTP GET on the client port, as a health probe sends it. */
     record Http(String path) implements Step {}
 
     record OpenStream(boolean hasLeader) implements Step {}
@@ -35,7 +35,7 @@ sealed interface Step {
 
     record CloseStream(int stream) implements Step {}
 
-    /** Several calls that only mean something together, with the waiting between them. */
+    /** A scenario of several calls, with waits between them. */
     record Play(Episode episode) implements Step {}
 
     enum Episode {

@@ -22,7 +22,7 @@ final class StreamPair {
 
     private static final Duration BOUND = Duration.ofSeconds(20);
     private static final Duration PROGRESS_RETRY = Duration.ofMillis(50);
-    /** Watches of a stream that cannot prove completeness have this long to become equal. */
+    /** The timeout for both servers to deliver the same events on a stream without progress notifications. */
     private static final Duration EQUAL_BOUND = Duration.ofSeconds(10);
 
     private static final Duration CATCH_UP_PAUSE = Duration.ofMillis(250);
@@ -54,7 +54,7 @@ final class StreamPair {
         return halfClosed;
     }
 
-    /** The newest revision that a watch here waits for. */
+    /** Returns the highest start revision of this stream's watches. */
     long latestStart() {
         return starts.values().stream().mapToLong(start -> start).max().orElse(0);
     }
@@ -63,7 +63,7 @@ final class StreamPair {
         return ids;
     }
 
-    /** True if a watch here waits for progress responses and may expect them at this revision. */
+    /** Whether a watch on this stream expects periodic progress notifications at this revision. */
     boolean awaitsPeriodicProgress(long revision) {
         return reduce(first, recordings -> recordings.stream().anyMatch(each -> expectsProgress(each, revision)));
     }
@@ -97,7 +97,7 @@ final class StreamPair {
         if (!ids.remove(watchId)) {
             first.cancel(watchId);
             second.cancel(watchId);
-            return; // ignored, so no wait; the next barrier detects an unexpected response
+            return; // the servers ignore the request; the next barrier detects an unexpected response
         }
         boolean alive = starts.remove(watchId) != null;
         if (alive) {
@@ -206,7 +206,7 @@ final class StreamPair {
                 throw new Difference("%s answers no progress request of a stream with %d watches at revision %d, had %d"
                         .formatted(side.name(), live, revision, tape.streamProgressRevision()));
             }
-            tape.askProgress(); // dropped while a watch is catching up
+            tape.askProgress(); // the server drops the request while a watch is catching up
             tape.await(PROGRESS_RETRY, () -> tape.streamProgressRevision() >= revision);
         }
     }

@@ -7,13 +7,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 final class Tally {
     private final Map<String, Integer> byService = new ConcurrentSkipListMap<>();
 
-    /** Takes counts by full name of the method: service, slash, method. */
+    /** Adds request counts, keyed by full method name ({@code service/method}). */
     void add(Map<String, Integer> calls) {
         calls.forEach(
                 (method, count) -> byService.merge(method.substring(0, method.indexOf('/')), count, Integer::sum));
     }
 
-    /** A line for each service, and one for all. */
+    /** Returns one line per service and a total. */
     @Override
     public String toString() {
         StringBuilder table = new StringBuilder();

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Random transactions: most of them valid, some with every mistake there is. */
+/** Generates random transactions. Most are valid, and the rest cover every validation error. */
 final class TxnGenerator {
 
-    /** Nesting that every etcd client stays far below. */
+    /** The maximum nesting depth, far above what etcd clients use. */
     private static final int MAX_DEPTH = 6;
 
     private static final int MAX_OPS = 128;
@@ -126,7 +126,7 @@ final class TxnGenerator {
                 .setRangeEnd(range.end())
                 .setResultValue(rarely() ? 9 : random.nextInt(4))
                 .setTargetValue(rarely() ? 9 : random.nextInt(5));
-        // Mostly the operand that belongs to the target; now and then another one, or none.
+        // Usually set the operand that matches the compare target, and occasionally a different one or none.
         int operand = rarely() ? random.nextInt(6) : compare.getTargetValue();
         switch (operand) {
             case 0 -> compare.setVersion(random.nextInt(4));
@@ -139,7 +139,7 @@ final class TxnGenerator {
         return compare.build();
     }
 
-    /** Around the limit of operations, at the top or one level down. */
+    /** Returns a txn whose operation count is near the limit, at the top level or in a nested txn. */
     private TxnRequest sized(Knowledge knowledge) {
         int size = MAX_OPS - 1 + random.nextInt(3);
         TxnRequest.Builder txn = TxnRequest.newBuilder();
@@ -186,7 +186,7 @@ final class TxnGenerator {
         return (random.nextInt(4) == 0 ? txn.addFailure(inner) : txn.addSuccess(inner)).build();
     }
 
-    /** Puts and deletes of the same few keys at several levels: the rules on duplicates, and their exceptions. */
+    /** Returns a txn that puts and deletes the same keys at several nesting levels, to test the duplicate key check. */
     private TxnRequest duplicates() {
         return duplicates(2, "d" + random.nextInt(2));
     }

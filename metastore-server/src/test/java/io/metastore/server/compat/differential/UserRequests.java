@@ -17,7 +17,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import java.util.Random;
 
-/** Random requests on few keys and leases, whose permissions are granted and taken all the time. */
+/** Generates random requests on a few keys and leases, whose permissions are constantly granted and revoked. */
 final class UserRequests {
     private static final int LEASES = 4;
 

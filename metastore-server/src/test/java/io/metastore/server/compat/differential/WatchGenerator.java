@@ -20,7 +20,7 @@ final class WatchGenerator {
         this.keys = keys;
     }
 
-    /** Null when it is not the watches' turn. */
+    /** Returns the next watch step, or null if the caller should choose another kind of step. */
     @Nullable
     Step next(Knowledge knowledge, WatchMix mix) {
         if (mix.streams().size() < STREAMS) {

@@ -33,7 +33,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
     private @Nullable String breach;
     private ClientCallStreamObserver<WatchRequest> requests;
 
-    @SuppressWarnings("NullAway.Init") // set in beforeStart, which comes first
+    @SuppressWarnings("NullAway.Init") // beforeStart sets the field before any use
     private WatchTape() {}
 
     static WatchTape open(Side side, boolean hasLeader) {
@@ -106,7 +106,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
         return List.copyOf(createAnswers);
     }
 
-    /** All watches that were created, in order. To be read with the tape's monitor held. */
+    /** Returns all created watches, in order. Hold this object's monitor while reading them. */
     List<Recording> recordings() {
         return recordings;
     }

@@ -1,16 +1,16 @@
 /**
- * The differential run: one seeded stream of requests goes to two servers in lock-step, beside concurrent watches, and
- * their responses are compared.
+ * Differential tests: two servers receive the same seeded requests in lock-step while watches are open, and their
+ * responses are compared.
  *
  * <p>{@link io.metastore.server.compat.differential.Generator} chooses the next
- * {@link io.metastore.server.compat.differential.Step} from the seed and from what the answers taught so far
- * ({@link io.metastore.server.compat.differential.Knowledge});
- * {@link io.metastore.server.compat.differential.LockStep} takes it on both
- * {@link io.metastore.server.compat.differential.Side}s;
- * {@link io.metastore.server.compat.differential.KnownDifference} lists all that may differ, with the reason.
+ * {@link io.metastore.server.compat.differential.Step} from the seed and the state inferred from earlier responses
+ * ({@link io.metastore.server.compat.differential.Knowledge}). {@link io.metastore.server.compat.differential.LockStep}
+ * runs the step on both servers, each of which is a {@link io.metastore.server.compat.differential.Side}.
+ * {@link io.metastore.server.compat.differential.KnownDifference} lists the permitted differences, with reasons.
  *
- * <p>{@link io.metastore.server.compat.differential.AuthGenerator} does the same for users, and
- * {@link io.metastore.server.compat.differential.QueueGenerator} for locks and elections: their steps are several calls long.
+ * <p>{@link io.metastore.server.compat.differential.AuthGenerator} generates steps for auth, and
+ * {@link io.metastore.server.compat.differential.QueueGenerator} for locks and elections. Their steps consist of
+ * several calls.
  */
 @NullMarked
 package io.metastore.server.compat.differential;

@@ -59,7 +59,7 @@ final class Etcdctl {
         }
     }
 
-    /** A run that is not over, such as a watch. */
+    /** An etcdctl process that is still running, such as a watch. */
     static final class Running {
 
         private final Process process;
@@ -85,7 +85,7 @@ final class Etcdctl {
             try {
                 process.getOutputStream().close();
             } catch (IOException closedMeanwhile) {
-                // as above
+                // The process no longer reads its input.
             }
         }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** etcdctl's own load tests, which take a minute, pass. */
+/** Runs etcdctl's built-in load tests, which take a minute. */
 @Tag("slow")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class EtcdctlCheckPerfIT {

@@ -193,7 +193,7 @@ abstract class EtcdctlContract {
         sameWatch(1, "lease", "keep-alive", "{lease}");
         same("lease", "timetolive", "{lease}", "-w", "json");
         same("lease", "timetolive", "{lease}", "-w", "fields");
-        // etcd lists the keys of a lease in any order, so only one is left to be listed.
+        // etcd lists a lease's keys in arbitrary order, so leave only one key.
         same("del", "l/2");
         same("lease", "timetolive", "{lease}", "--keys");
         same("lease", "list");
@@ -498,7 +498,7 @@ abstract class EtcdctlContract {
                         .contains("\"Count\" : " + count));
     }
 
-    /** A key is named after a lease, which the server chose. */
+    /** Masks lock and election keys, because they contain a lease ID that the server chose. */
     private static Etcdctl.Result withoutKeys(Shell shell, Etcdctl.Result result, String prefix) {
         Etcdctl.Result masked = shell.masked(result);
         return new Etcdctl.Result(

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 final class Shell {
 
     private static final Pattern LEASE_GRANTED = Pattern.compile("lease ([0-9a-f]+) granted with TTL");
-    /** Members come in the order of their ids. */
+    /** Matches the initial cluster, whose order depends on the member IDs. */
     private static final Pattern INITIAL_CLUSTER = Pattern.compile("(?<=ETCD_INITIAL_CLUSTER=\")[^\"]*");
 
     private static final Pattern MEMBER_ADDED = Pattern.compile("Member +([0-9a-f]+) added ");
@@ -120,12 +120,14 @@ final class Shell {
                 .replaceAll("(?m)^\\| +<endpoint> \\|.*\\|$", "| status |"));
     }
 
-    /** Such as "took 3.4ms", "took = 3.4ms" and "took":"3.4ms". The micro sign is two bytes in UTF-8. */
+    /**
+     * Masks durations such as "took 3.4ms", "took = 3.4ms" and "took":"3.4ms". The micro sign is two bytes in UTF-8.
+     */
     static String withoutDurations(String printed) {
         return printed.replaceAll("took( = |\":\"| )[0-9.\u00c2\u00b5mns]+", "took$1#");
     }
 
-    /** Tables are as wide as an id, which may begin with zeros that are not printed, or printed as blanks. */
+    /** Masks table widths. They depend on IDs, whose leading zeros etcdctl omits or prints as spaces. */
     static String withoutWidths(String printed) {
         return printed.replaceAll(" +(?=<[a-z]+-hex>)", " ")
                 .replaceAll("[-+]{5,}|(?:" + BOX + "){5,}", "-----")

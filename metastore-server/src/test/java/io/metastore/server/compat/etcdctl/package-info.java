@@ -1,4 +1,4 @@
-/** The real etcdctl, used against a real etcd and against us: it must print the same. */
+/** Checks that the real etcdctl prints the same output for etcd and MetaStore. */
 @NullMarked
 package io.metastore.server.compat.etcdctl;
 

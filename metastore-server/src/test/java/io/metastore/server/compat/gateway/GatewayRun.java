@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Random requests over HTTP to a real etcd and to us: status, headers and bodies are equal. */
+/** Sends random HTTP requests to etcd and MetaStore, and expects equal statuses, headers and bodies. */
 public final class GatewayRun {
     private static final int ENOUGH_FOR_ALL_STATUSES = 1_500;
     private static final Pattern METHOD = Pattern.compile("/v3/([a-z]+/.*)");

@@ -189,7 +189,8 @@ final class JsonRequests {
             case 4 -> Request.post("/v3/auth/user/grant", object(field("user", user), field("role", role)));
             case 5 -> Request.post("/v3/auth/user/revoke", object(field("name", user), field("role", role)));
             case 6 -> Request.post("/v3/auth/role/add", object(field("name", role)));
-            // Twice as often as a grant: above twelve permissions of a role, their order in etcd is by chance.
+            // Delete roles twice as often as granting permissions: etcd orders more than twelve permissions of a role
+            // arbitrarily.
             case 7, 13 -> Request.post("/v3/auth/role/delete", object(field("role", role)));
             case 8 -> Request.post("/v3/auth/role/get", object(field("role", role)));
             case 9 ->
@@ -378,7 +379,7 @@ final class JsonRequests {
     private static boolean mayBreak(String path) {
         return !path.startsWith("/v3/lease/grant")
                 && !path.startsWith("/v3/lock/lock")
-                && !path.startsWith("/v3/election/") // without its lease, one would be made
+                && !path.startsWith("/v3/election/") // if the lease were dropped, the server would grant one
                 && !path.startsWith("/v3/lease/keepalive")
                 && !path.startsWith("/v3/cluster/member/")
                 && !path.startsWith("/v3/maintenance/downgrade")

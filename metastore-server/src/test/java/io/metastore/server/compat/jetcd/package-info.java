@@ -1,4 +1,4 @@
-/** jetcd, the Java client of etcd, as its users use it. */
+/** Compatibility tests with jetcd, etcd's Java client. */
 @NullMarked
 package io.metastore.server.compat.jetcd;
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code metastore snapshot save}, at a running member. */
+/** Tests {@code metastore snapshot save} against a running member. */
 @Timeout(60)
 @Tag("member")
 class SnapshotSaveTest {

@@ -151,7 +151,7 @@ class SnapshotStreamTest {
         assertThat(begun.await(30, TimeUnit.SECONDS)).isTrue();
 
         put("meanwhile");
-        // On the thread that makes snapshots.
+        // HashKV runs on the thread that also produces snapshots.
         assertThat(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHashRevision())
                 .isEqualTo(KEYS + 2);
         long bytes = 0;

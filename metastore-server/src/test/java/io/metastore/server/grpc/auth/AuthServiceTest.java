@@ -317,7 +317,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void statusIsForAnybodyWithoutABadToken() {
+    void statusIsAllowedUnlessTheTokenIsInvalid() {
         users.setUp().enable();
 
         var status = AuthGrpc.newBlockingStub(users.anonymous()).authStatus(AuthStatusRequest.getDefaultInstance());
@@ -329,7 +329,7 @@ class AuthServiceTest {
     }
 
     @Test
-    void leaseIsGuardedByTheKeysThatItHas() throws Exception {
+    void leaseAccessRequiresPermissionOnAttachedKeys() throws Exception {
         users.setUp().enable();
         LeaseGrpc.LeaseBlockingStub alice = LeaseGrpc.newBlockingStub(users.alice());
         LeaseGrpc.LeaseBlockingStub root = LeaseGrpc.newBlockingStub(users.root());
@@ -526,7 +526,7 @@ class AuthServiceTest {
 
     /** During a login flood, every attempt gets a response and authenticated clients are still served. */
     @Test
-    void twoHundredWrongPasswordsDisturbNobody() throws Exception {
+    void twoHundredFailedLoginsDoNotBlockOtherClients() throws Exception {
         users.setUp().enable();
         Channel alice = users.alice();
         List<com.google.common.util.concurrent.ListenableFuture<?>> flood = new ArrayList<>();

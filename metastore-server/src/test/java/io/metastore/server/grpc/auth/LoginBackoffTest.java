@@ -37,7 +37,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void anAddressHasItsAllowanceAndThenOneGuessASecond() {
+    void addressGetsABurstOfFailedLoginsThenOnePerSecond() {
         guess(ONE, "a", 1);
         guess(ONE, "b", 1);
         assertThat(admits(ONE, "c")).isTrue();
@@ -62,7 +62,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void waitingSavesUpNoMoreThanTheAllowance() {
+    void idleTimeDoesNotRaiseTheBurstLimit() {
         guess(ONE, "root", 1);
         pass(3_600_000);
         guess(ONE, "root", 3);
@@ -77,7 +77,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void addressesThatGuessForOneUserShareItsAllowance() {
+    void failedLoginsForOneUserShareALimitAcrossAddresses() {
         guess(ONE, "root", 30);
         guess(OTHER, "root", 1);
         pass(28_999);
@@ -98,7 +98,7 @@ class LoginBackoffTest {
     }
 
     @Test
-    void nobodyWaitsLongerThanAMinute() {
+    void backoffIsAtMostOneMinute() {
         guess(ONE, "root", 1_000);
         pass(59_999);
         assertThat(admits(ONE, "root")).isFalse();

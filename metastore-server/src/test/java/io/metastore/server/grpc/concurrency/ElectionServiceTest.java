@@ -114,7 +114,7 @@ class ElectionServiceTest {
     }
 
     @Test
-    void candidateThatGoesAwayWithdraws() {
+    void canceledCampaignWithdrawsTheCandidate() {
         var unused = election.campaign(candidate("e", 0xa1, "1"));
 
         waiting(candidate("e", 0xa2, "2")).cancel(true);
@@ -226,7 +226,7 @@ class ElectionServiceTest {
 
     /** Unread events stay in the store, so a stalled observer uses no memory and misses nothing. */
     @Test
-    void observerThatDoesNotReadIsHeldBack() throws Exception {
+    void stalledObserverGetsBackpressure() throws Exception {
         LeaderKey leader = election.campaign(candidate("e", 0xa1, "1")).getLeader();
         Observer observer = new Observer("e", 1);
         observer.expect("e/a1", "1", 2);

@@ -75,7 +75,7 @@ class LockServiceTest {
     }
 
     @Test
-    void lockWithoutALeaseGetsOneOfAMinute() {
+    void lockWithoutALeaseGetsAOneMinuteLease() {
         ByteString key = lock.lock(request("l", 0)).getKey();
 
         long lease = Long.parseLong(key.toStringUtf8().substring("l/".length()), 16);
@@ -97,7 +97,7 @@ class LockServiceTest {
     }
 
     @Test
-    void waitersComeInTheOrderOfTheirKeys() throws Exception {
+    void waitersAcquireTheLockInKeyCreationOrder() throws Exception {
         ByteString holder = lock.lock(request("l", 0xa3)).getKey();
         ListenableFuture<LockResponse> second = waiting("l", 0xa2);
         ListenableFuture<LockResponse> third = waiting("l", 0xa1);
@@ -124,7 +124,7 @@ class LockServiceTest {
     }
 
     @Test
-    void waiterThatGoesAwayGivesItsPlaceUp() throws Exception {
+    void canceledWaiterLeavesTheQueue() throws Exception {
         ByteString holder = lock.lock(request("l", 0xa1)).getKey();
         ListenableFuture<LockResponse> gone = waiting("l", 0xa2);
         ListenableFuture<LockResponse> next = waiting("l", 0xa3);
@@ -139,7 +139,7 @@ class LockServiceTest {
     }
 
     @Test
-    void waiterWhoseDeadlinePassesGivesItsPlaceUp() {
+    void timedOutWaiterLeavesTheQueue() {
         lock.lock(request("l", 0xa1));
 
         assertThatThrownBy(
@@ -165,7 +165,7 @@ class LockServiceTest {
     }
 
     @Test
-    void errorsOfTheInnerCallsLoseTheirCode() {
+    void kvAndLeaseErrorsAreReturnedWithCodeUnknown() {
         assertThatThrownBy(() -> lock.lock(request("l", 77)))
                 .hasMessage("UNKNOWN: " + EtcdError.LEASE_NOT_FOUND.text());
         assertThatThrownBy(() -> unlock(ByteString.EMPTY)).hasMessage("UNKNOWN: " + EtcdError.EMPTY_KEY.text());

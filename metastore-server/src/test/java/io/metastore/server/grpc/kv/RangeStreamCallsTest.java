@@ -189,7 +189,7 @@ class RangeStreamCallsTest {
     }
 
     @Test
-    void aStreamThatNeedsALeaderEndsAfterThreeChecksWithoutOne() {
+    void requireLeaderStreamClosesAfterThreeChecksWithoutALeader() {
         Metadata headers = new Metadata();
         headers.put(CallChecks.HAS_LEADER, "true");
         Call call = new Call(Client.DOES_NOT_READ);

@@ -163,7 +163,7 @@ class LeaseServiceTest {
                 .directExecutor()
                 .build();
         client = LeaseGrpc.newBlockingStub(channel);
-        keeper.timeToLive(1).join(); // counts from here on
+        keeper.timeToLive(1).join(); // makes the keeper start its lease timers now
     }
 
     @AfterEach
@@ -291,7 +291,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void smallestMemberLimitsTheNumberOfLeases() {
+    void memberWithTheLeastMemoryLimitsTheNumberOfLeases() {
         peerReports(7000);
         grant(1, 60);
         grant(2, 60);
@@ -517,7 +517,7 @@ class LeaseServiceTest {
     void renewalsDoNotWaitForOtherReads() {
         grant(5, 60);
         enableAuth();
-        readers = task -> {}; // busy with large ranges
+        readers = task -> {}; // simulates a pool that is busy with large ranges
 
         keepAlive().onNext(keepAlive(5));
 
@@ -530,7 +530,7 @@ class LeaseServiceTest {
         put("a", 5);
         enableAuth();
         user = "root";
-        urgentReaders = task -> {}; // busy with the keys of other leases
+        urgentReaders = task -> {}; // simulates a pool that is busy with the keys of other leases
 
         keepAlive().onNext(keepAlive(5));
 

@@ -81,7 +81,7 @@ class AuthWatchTest {
     }
 
     @Test
-    void nothingIsSeenOnceThePermissionIsGone() throws Exception {
+    void noEventsAreDeliveredAfterThePermissionIsRevoked() throws Exception {
         users.enable();
         WatchCall alice = WatchCall.open(users.alice());
         long watch = create(alice, "r", "s").getWatchId();

@@ -44,7 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** A watch service over a small store, without raft: the test is the apply thread. */
+/** A watch service on a small store, without Raft. The test thread applies the writes. */
 final class WatchServerFixture implements AutoCloseable {
     final MvccStore store = MvccStore.open(new MemoryEngine(), MvccConfig.DEFAULT);
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();

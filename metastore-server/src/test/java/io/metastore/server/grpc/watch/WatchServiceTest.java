@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Watch calls through real channels. */
+/** Tests the Watch service through real gRPC channels. */
 @Timeout(60)
 class WatchServiceTest {
     private WatchServerFixture server;
@@ -124,7 +124,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aHalfClosedCallStillListens() throws Exception {
+    void halfClosedCallStillReceivesEvents() throws Exception {
         WatchCall call = WatchCall.open(server().channel(true));
         call.create("a");
         call.halfClose();
@@ -214,7 +214,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void theAccessHookRefuses() throws Exception {
+    void deniedWatchIsCanceledWithTheReason() throws Exception {
         Metadata.Key<String> user = Metadata.Key.of("user", Metadata.ASCII_STRING_MARSHALLER);
         WatchAccess access = (call, metadata) -> range -> "root".equals(metadata.get(user)) ? null : "denied";
         server = new WatchServerFixture(access, Duration.ofMinutes(10), 2 << 20);
@@ -237,7 +237,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aCallThatNeedsALeaderIsRefusedWithoutOne() throws Exception {
+    void requireLeaderCallIsRejectedWithoutALeader() throws Exception {
         server().leaderKnown.set(false);
         Status status = callThatNeedsALeader().end();
 
@@ -246,7 +246,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aCallThatNeedsALeaderEndsAfterThreeChecksWithoutOne() throws Exception {
+    void requireLeaderCallClosesAfterThreeChecksWithoutALeader() throws Exception {
         server();
         WatchCall needs = callThatNeedsALeader();
         needs.create("a");
@@ -365,7 +365,7 @@ class WatchServiceTest {
             server.put("key" + i % 5, value);
             if (i % 100 == 0) {
                 while (received <= i) {
-                    received += healthy.next().getEventsCount(); // not held up by its neighbour
+                    received += healthy.next().getEventsCount(); // the stalled watch does not block this one
                 }
             }
         }

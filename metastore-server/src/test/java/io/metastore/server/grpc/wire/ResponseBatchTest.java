@@ -147,7 +147,7 @@ class ResponseBatchTest {
     static Stream<List<Integer>> sizes() {
         int frame = ResponseBatch.MAX_BYTES;
         int prefix = ResponseBatch.PREFIX_BYTES;
-        int rest = frame - prefix - 100 - prefix; // makes a full frame with one of 100 bytes
+        int rest = frame - prefix - 100 - prefix; // fills a frame together with a 100-byte message
         return Stream.of(
                 List.of(),
                 List.of(0),
@@ -165,7 +165,7 @@ class ResponseBatchTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("sizes")
-    void theClientGetsEachMessageAsItIs(List<Integer> sizes) throws Exception {
+    void clientReceivesEachMessageUnchanged(List<Integer> sizes) throws Exception {
         List<ByteString> messages = messages(sizes);
 
         assertThat(exchange(messages, "identity").received).isEqualTo(messages);

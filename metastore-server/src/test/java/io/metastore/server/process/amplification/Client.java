@@ -45,7 +45,7 @@ import java.util.zip.CRC32C;
 final class Client implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** Its version counts the transactions so far. */
+    /** A key whose version counts the applied transactions. */
     private static final ByteString COUNTER = ByteString.copyFromUtf8("counter");
 
     private final ProcessMember member;
@@ -117,7 +117,7 @@ final class Client implements AutoCloseable {
                         CompactionRequest.newBuilder().setRevision(revision).build()));
     }
 
-    /** Also waits until the member has caught up. */
+    /** Returns the current revision, once the member has caught up. */
     long revision() {
         return retry(() -> kv().range(RangeRequest.newBuilder().setKey(COUNTER).build()))
                 .getHeader()

@@ -72,7 +72,7 @@ record Round(String prefix, long lease, int keys, int keyPadding, int valueBytes
         });
     }
 
-    /** Rewrites values without sending them. */
+    /** Returns operations that move keys to the other lease, which rewrites their values without sending them. */
     List<RequestOp> move(Random random) {
         return puts(
                 random.nextInt(Math.max(1, keys - MAX_OPS)),
@@ -90,7 +90,7 @@ record Round(String prefix, long lease, int keys, int keyPadding, int valueBytes
                 .toList();
     }
 
-    /** Overlapping deletes, between reads that have to see their effect. */
+    /** Returns overlapping deletes, interleaved with reads that must see their effect. */
     List<RequestOp> delete(Random random) {
         List<RequestOp> ops = new ArrayList<>();
         for (int left = random.nextInt(1, 4); left > 0; left--) {

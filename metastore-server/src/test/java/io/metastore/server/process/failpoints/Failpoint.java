@@ -25,7 +25,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A place between two steps that belong together, where a crash at a random moment would seldom fall. */
+/** A code location between two dependent steps, which a crash at a random time would rarely hit. */
 public enum Failpoint {
     // Apply
     APPLY_BEGINS(SERVES, entry("io.metastore.server.replication.Applier", "apply")),
@@ -59,7 +59,7 @@ public enum Failpoint {
     READ_INDEX_FOUND(SERVES, before("io.metastore.raft.ReadBarrier", "found", "passReached")),
     READ_TO_BE_DONE(SERVES, entry("io.metastore.raft.ReadBarrier$Read", "pass")),
 
-    // Snapshots that are taken
+    // Taking snapshots
     CHECKPOINT_TO_BE_MADE(SERVES, before("io.metastore.storage.engine.RocksEngine", "checkpoint", "createCheckpoint")),
     CHECKPOINT_MADE(SERVES, entry("io.metastore.raft.internal.snapshot.SnapshotFiles", "finish")),
     SNAPSHOT_MANIFEST_WRITTEN(SERVES, after("io.metastore.raft.internal.snapshot.SnapshotFiles", "finish", "write")),
@@ -70,7 +70,7 @@ public enum Failpoint {
             SERVES,
             after("com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage", "close", "atomicMoveFile")),
 
-    // Snapshots that are sent
+    // Sending snapshots
     CHUNK_TO_BE_SENT(SENDS_SNAPSHOT, entry("io.metastore.raft.internal.snapshot.SnapshotRateLimiter", "reserve")),
     FIRST_FILE_FETCHED(GETS_SNAPSHOT, after("io.metastore.raft.internal.snapshot.ParallelDownload", "work", "copy")),
     ALL_FILES_FETCHED(
@@ -116,7 +116,7 @@ public enum Failpoint {
 
     private final Occasion occasion;
 
-    @SuppressWarnings("ImmutableEnumChecker") // a record of strings and numbers
+    @SuppressWarnings("ImmutableEnumChecker") // Place is an immutable record
     private final Place place;
 
     Failpoint(Occasion occasion, Place place) {
@@ -130,7 +130,7 @@ public enum Failpoint {
     }
 
     /** Returns the number, starting at 1, that identifies this failpoint to a {@link Trap}. */
-    @SuppressWarnings("EnumOrdinal") // test and member have the same class
+    @SuppressWarnings("EnumOrdinal") // the test and the member load the same enum
     int number() {
         return ordinal() + 1;
     }

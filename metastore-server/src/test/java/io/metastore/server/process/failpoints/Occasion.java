@@ -2,7 +2,7 @@ package io.metastore.server.process.failpoints;
 
 /** A situation in which a member reaches a failpoint. */
 public enum Occasion {
-    /** The clients' load, at any member. */
+    /** Any member serves client requests. */
     SERVES,
     LEADS,
     /** The member restarts after a kill. */

@@ -8,11 +8,11 @@ import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.jar.asm.Type;
 
 /**
- * Somewhere in a method: at its beginning, at its returns, or next to a call that it makes.
+ * A location in a method: its entry, its returns, or just before or after a call that it makes.
  *
  * @param type the binary name of the class
- * @param callee the name of the method that is called; empty for a beginning and a return
- * @param call which of the calls of that name, in the order of the code, from 1
+ * @param callee the name of the called method; empty for an entry or a return
+ * @param call the position among the calls to that method, in code order and starting at 1
  */
 record Place(String type, String method, Side side, String callee, int call) {
 
@@ -45,9 +45,9 @@ record Place(String type, String method, Side side, String callee, int call) {
     }
 
     /**
-     * The class with a call of {@link Trap#pass} here.
+     * Returns the class file with a call to {@link Trap#pass} inserted at this location.
      *
-     * @throws IllegalStateException if it has no such place
+     * @throws IllegalStateException if the class has no such location
      */
     byte[] weave(byte[] classFile, int failpoint) {
         ClassReader reader = new ClassReader(classFile);

@@ -41,7 +41,7 @@ public final class Trap {
     private final ByteBuffer words;
     private final long reachedBefore;
 
-    /** Makes the file if it is not there. */
+    /** Creates the file if it does not exist. */
     public Trap(Path file) {
         this.file = file;
         try (FileChannel channel =
@@ -53,12 +53,12 @@ public final class Trap {
         reachedBefore = read(REACHED);
     }
 
-    /** The option for a JVM with {@linkplain Failpoint#javaOption failpoints} by which it obeys this trap. */
+    /** Returns the option that makes a JVM with {@linkplain Failpoint#javaOption failpoints} use this trap. */
     public String option() {
         return "-D%s=%s".formatted(PROPERTY, file);
     }
 
-    /** Called by the woven code, and therefore public. */
+    /** Public because the code injected into the server calls it. */
     public static void pass(int failpoint) {
         if (OWN != null) {
             OWN.standIfArmed(failpoint);

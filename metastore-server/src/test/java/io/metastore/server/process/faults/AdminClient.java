@@ -61,7 +61,7 @@ record AdminClient(ProcessMember endpoint) {
         retry("list members", channel -> find(channel, endpoint));
     }
 
-    /** Not recorded in a history, so only for clusters without a {@link ClusterLoad}. */
+    /** Puts a key without recording the call. Use it only on clusters without a {@link ClusterLoad}. */
     void put(String key) {
         retry("put " + key, channel -> KVGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)

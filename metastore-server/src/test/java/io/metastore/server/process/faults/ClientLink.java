@@ -21,7 +21,7 @@ final class ClientLink {
 
     private final ProcessMember member;
     private final EventLoopGroup loops;
-    /** Closed directly, because closing the channel makes gRPC shut down gracefully and finish its calls. */
+    /** The link closes these connections directly, because closing the channel would let gRPC finish its calls. */
     private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong lostBytes = new AtomicLong();

@@ -43,7 +43,8 @@ final class ClusterLoad implements AutoCloseable {
 
     private static final int CLIENTS_PER_MEMBER = Integer.getInteger("faults.clients", 3);
     /**
-     * Clients per group. One works on keys; the rest use the group's own registers, whose histories must be searched.
+     * Clients per group. One runs the key-value workload. The rest share a few keys (registers), whose histories are
+     * checked for linearizability.
      */
     private static final int CLIENTS_TOGETHER = 3;
 
@@ -70,7 +71,7 @@ final class ClusterLoad implements AutoCloseable {
     /** Clients used only by the thread that injects faults. */
     private final List<LoadClient> probes = new ArrayList<>();
 
-    /** The compaction client's transaction clients, one per member. */
+    /** One client per member, through which {@link CompactionClient} sends transactions. */
     private final List<LoadClient> transactions = new ArrayList<>();
 
     private final CompactionClient compactions;
@@ -163,7 +164,7 @@ final class ClusterLoad implements AutoCloseable {
         threads.forEach(Thread::start);
     }
 
-    /** No more calls after this. */
+    /** Stops all clients. */
     void stop() {
         stopClients();
         leaseClients.forEach(LeaseClient::stop);
@@ -208,7 +209,7 @@ final class ClusterLoad implements AutoCloseable {
         watchChannels.forEach(ManagedChannel::resetConnectBackoff);
     }
 
-    /** Does the member answer a read within a second? */
+    /** Whether the member responds to a read within a second. */
     boolean answers(int member, boolean serializable) {
         try {
             KVGrpc.newBlockingStub(channels.get(member))
@@ -254,7 +255,7 @@ final class ClusterLoad implements AutoCloseable {
         return calls;
     }
 
-    /** After {@link #stop}. */
+    /** Returns the leases that the clients used. Call it after {@link #stop}. */
     List<LeaseUse> leases() {
         return leaseClients.stream().flatMap(client -> client.leases().stream()).toList();
     }
@@ -267,7 +268,7 @@ final class ClusterLoad implements AutoCloseable {
                 .toList();
     }
 
-    /** After {@link #stop}. */
+    /** Returns the short-lived watches. Call it after {@link #stop}. */
     List<RecordedWatch> shortWatches() {
         return Stream.of(shortWatches, compactions.watches())
                 .flatMap(List::stream)

@@ -5,7 +5,7 @@ import io.metastore.server.process.ProcessMember;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/** A fault while another lasts, or while the cluster recovers from another. */
+/** Injects a second fault during a first one, or while the cluster recovers from it. */
 final class CombinedFaults {
 
     /** The message that a member logs before it opens its data. */
@@ -67,7 +67,10 @@ final class CombinedFaults {
         return effect;
     }
 
-    /** The follower has missed acknowledged writes, and among three no leader is elected without it. If it won, the history would lack them. */
+    /**
+     * The follower has missed acknowledged writes, and a three-member cluster needs its vote for the next election. If
+     * the follower won, those writes would be lost.
+     */
     String killLeaderWhileFollowerLags(FaultStep step, int leader, int follower) {
         String effect = links.whileCut(step, network.around(Set.of(follower)), () -> {
             scene.last(step, Set.of(follower));

@@ -28,7 +28,7 @@ final class CompactionClient implements Runnable {
 
     private static final long DEADLINE_SECONDS = 3;
 
-    /** Each watch receives all events until the next compaction. */
+    /** Limits the number of watches, because each receives all events until the next compaction. */
     private static final int MAX_WATCHES = 200;
 
     private final Random random;

@@ -21,10 +21,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients see one history wherever a member crashes. Runs the rounds of {@link FaultsIT}, with its options, and with a
- * kill or power cut at each {@link Failpoint} in turn. A build uses a single member and ten failpoints chosen by the
- * seed. {@code -Dfailpoints=all} uses every failpoint in each round, and {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET}
- * the named ones, both on three members. An unreached failpoint fails the run.
+ * Clients see a consistent history wherever a member crashes. Runs the rounds of {@link FaultsIT}, with its options,
+ * and with a kill or power cut at each {@link Failpoint} in turn. A build uses a single member and ten failpoints
+ * chosen by the seed. {@code -Dfailpoints=all} uses every failpoint in each round, and
+ * {@code -Dfailpoints=VOTE_WRITTEN,LOG_RESET} the named ones, both on three members. An unreached failpoint fails the
+ * run.
  */
 @Timeout(value = 10, unit = TimeUnit.HOURS)
 @Tag("faults")
@@ -44,7 +45,7 @@ class FailpointsIT {
     private static final FaultSeries SERIES = new FaultSeries("failpoints", SNAPSHOT_COUNT);
 
     @Test
-    void clientsSeeOneHistoryWhereverAMemberCrashes(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+    void historyIsConsistentAfterACrashAtAnyFailpoint(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         ProcFs.assumeMounted();
         boolean disks = Means.DISKS.areThere(directory);

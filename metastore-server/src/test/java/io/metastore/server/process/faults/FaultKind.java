@@ -15,7 +15,7 @@ enum FaultKind {
     /** The leader's outgoing messages are dropped; incoming ones arrive. */
     LEADER_NOT_HEARD,
     LEADER_HEARS_NOTHING,
-    /** Nobody can connect to the leader, as behind a firewall. The connections that it makes work, both ways. */
+    /** Peers cannot connect to the leader, as if a firewall blocked them. Its outbound connections still work. */
     LEADER_NOT_CALLED,
     /** The leader's peer connections are reset and refused as if it had exited, but clients still reach it. */
     LEADER_SEEMS_DEAD,
@@ -55,7 +55,7 @@ enum FaultKind {
     DISK_FULL(Means.DISKS),
     /** One fsync of the log returns EIO and later ones succeed, as in the kernel. */
     LOG_SYNC_FAILS(Means.PRELOAD),
-    /** The same for a file of the state. */
+    /** One fsync of a RocksDB file returns EIO, and later ones succeed. */
     STATE_SYNC_FAILS(Means.PRELOAD),
     /** One member's clock jumps minutes forward or back, and is then corrected. */
     CLOCK_OF_ONE_JUMPS(Means.PRELOAD),
@@ -63,7 +63,7 @@ enum FaultKind {
     CLOCKS_JUMP_APART(Means.PRELOAD),
     /** Bits flip in fsynced, committed log entries of a stopped member, which is then replaced. */
     LOG_BIT_FLIPS,
-    /** The same in the files of the state. */
+    /** Bits flip in the RocksDB files of a stopped member, which is then replaced. */
     STATE_BITS_FLIP,
     /** Bits flip in entries of the running leader's log that a lagging follower needs. */
     LIVE_LOG_CORRUPTION,
@@ -73,9 +73,9 @@ enum FaultKind {
     /** This kind and the next run on a separate member; see {@link ValueFileFaults}. */
     LIVE_BLOB_CORRUPTION,
     LIVE_SPILL_CORRUPTION,
-    /** An older copy of the log directory is put back. */
+    /** The Raft log directory is replaced with an older copy. */
     OLDER_LOG,
-    /** The default locale has other digits than ASCII. */
+    /** A member restarts with a default locale that has non-ASCII digits. */
     FOREIGN_LOCALE,
     UNREACHABLE_NOTIFY_SOCKET,
     KILL_LEARNER,
@@ -113,7 +113,7 @@ enum FaultKind {
         };
     }
 
-    /** Whether it takes too long for the single short round of a build. */
+    /** Whether the fault takes too long for the single short round of a normal build. */
     boolean isSlow() {
         return switch (this) {
             case LIVE_LOG_CORRUPTION, LIVE_SNAPSHOT_CORRUPTION, LIVE_SPILL_CORRUPTION, MISSED_PROMOTION -> true;
@@ -121,7 +121,7 @@ enum FaultKind {
         };
     }
 
-    /** Whether its step has to name a failpoint. */
+    /** Whether the fault requires a failpoint. */
     boolean isAtFailpoint() {
         return this == KILL_AT_FAILPOINT || this == POWER_CUT_AT_FAILPOINT;
     }

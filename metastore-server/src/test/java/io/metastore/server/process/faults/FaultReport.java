@@ -39,7 +39,7 @@ final class FaultReport {
         rounds++;
     }
 
-    /** Adds all of a round's report; its violations name its seed from then on. */
+    /** Merges a round's report into this one, and labels its violations with the seed. */
     void add(long seed, FaultReport round) {
         rounds += round.rounds;
         members = Math.max(members, round.members);
@@ -55,7 +55,7 @@ final class FaultReport {
                 found -> violations.add(new Violation(found.rule(), "seed %d: %s".formatted(seed, found.detail()))));
     }
 
-    /** A fault that was seen to work. */
+    /** Records a fault whose effect was verified. */
     void addInjection(FaultKind kind, String effect) {
         injections.computeIfAbsent(kind, any -> new ArrayList<>()).add(effect);
     }
@@ -70,7 +70,7 @@ final class FaultReport {
         killed += processes;
     }
 
-    /** The calls of clients that did the same kind of work. */
+    /** Records the calls of all clients that ran one workload. */
     void addCalls(String work, Collection<Call> made) {
         for (Call call : made) {
             String request = call.request().getClass().getSimpleName().replace("Request", "");

@@ -42,7 +42,7 @@ final class FaultRound {
      */
     static final int LEARNERS = Integer.getInteger("faults.learners", 0);
 
-    /** Acknowledged before the first fault, and again after the last, however slow the machine is. */
+    /** The minimum number of acknowledged writes before the first fault, and again after the last. */
     private static final long LEAST_WRITES = 100;
 
     /** The timeout of the linearizability search for one register. */
@@ -228,7 +228,7 @@ final class FaultRound {
     /** Promotes each learner, because a learner rejects HashKV, and compares its state with the history. */
     private void checkLearners(ProcessCluster cluster, EventLog log) {
         if (!report.violations().isEmpty()) {
-            return; // the cluster may be unable to promote
+            return; // the cluster may be unable to promote a learner
         }
         for (ProcessMember learner : cluster.learners()) {
             new AdminClient(cluster.member(0)).promote(learner);

@@ -31,7 +31,7 @@ final class FaultRun {
         void run(long seed, FaultReport report);
     }
 
-    /** The rounds have this seed and those after it. */
+    /** The rounds use consecutive seeds, starting at {@code firstSeed}. */
     FaultRun(long firstSeed, Round round) {
         this.nextSeed = new AtomicLong(firstSeed);
         this.round = round;

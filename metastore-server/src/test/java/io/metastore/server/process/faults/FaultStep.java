@@ -51,7 +51,7 @@ record FaultStep(
      *
      * @param disks whether power cuts are possible; if so, each failpoint gets one in any three consecutive seeds
      */
-    @SuppressWarnings("EnumOrdinal") // any stable number would do
+    @SuppressWarnings("EnumOrdinal") // the ordinal serves only as a stable number
     static List<FaultStep> atFailpoints(long seed, List<Failpoint> failpoints, boolean disks) {
         Random random = new Random(seed);
         List<FaultStep> schedule = new ArrayList<>();

@@ -37,7 +37,7 @@ class FaultsIT {
     private static final FaultSeries SERIES = new FaultSeries("faults", SNAPSHOT_COUNT);
 
     @Test
-    void clientsSeeOneHistoryWhateverHappens(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
+    void historyIsConsistentUnderAllFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         ProcFs.assumeMounted();
         Set<FaultKind> kinds = Means.possible(directory);

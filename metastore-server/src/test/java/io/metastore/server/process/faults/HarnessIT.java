@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HarnessIT {
 
     private static final long SEED = 7;
-    /** The bug is a race. */
+    /** The old etcd's bug is a race, so it may take several rounds to appear. */
     private static final int MAX_ROUNDS = 4;
 
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(15);
@@ -42,9 +42,9 @@ class HarnessIT {
         assertThat(report.violations()).as("%s", report).isEmpty();
     }
 
-    /** Its progress responses overtake events (etcd issue 15220). */
+    /** The old etcd's progress notifications overtake events (etcd issue 15220). */
     @Test
-    void threeMembersOfAnOldEtcdAreCaught() {
+    void detectsViolationsInAnOldEtcdCluster() {
         Program old = Binaries.oldEtcd();
 
         assertThat(IntStream.range(0, MAX_ROUNDS).anyMatch(number -> round(old, number).violations().stream()
@@ -60,7 +60,7 @@ class HarnessIT {
         try (PeerNetwork network = new PeerNetwork();
                 MemberMachines machines = MemberMachines.make(directory, 3, List.of(step));
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
-            cluster.members().forEach(network::proxyOf); // never advertised
+            cluster.members().forEach(network::proxyOf); // unused: no member advertises its proxy
             try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
                 Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines, Binaries.etcd(), directory);
 

@@ -17,13 +17,16 @@ final class IdleClusterFaults {
         new AdminClient(cluster.member(0)).put("before the kill");
         learner.kill();
         learner.start();
-        // By now its log has every entry, so this restart receives none.
+        // By now the learner's log has every entry, so it receives none after this restart.
         learner.kill();
         learner.start();
         return "the learner was killed twice and became ready without a write";
     }
 
-    /** Two of three voters are left. Only one has the whole log, and the other still takes it for a learner. */
+    /**
+     * Two of three voters remain. Only the newly promoted one has the whole log, and the other still considers it a
+     * learner.
+     */
     static String missPromotion(ProcessCluster cluster) {
         ProcessMember lost = cluster.member(0);
         ProcessMember removed = cluster.member(1);

@@ -58,7 +58,7 @@ final class Link {
         return new Counts(passed, stopped, delayed);
     }
 
-    /** Is a connection let through? */
+    /** Whether the link accepts a new connection. */
     synchronized boolean admits() {
         if (state == State.CUT) {
             stopped++;
@@ -67,7 +67,6 @@ final class Link {
         return true;
     }
 
-    /** A connection was reset. */
     synchronized void countReset() {
         stopped++;
     }

@@ -27,7 +27,7 @@ final class LiveCorruptionFaults {
     private static final Duration LAG_TIMEOUT = Duration.ofMinutes(3);
     private static final int CORRUPTED_ENTRIES = 80;
     private static final int CATCH_UP_BITS = 3;
-    /** Many, because most blocks of a busy member are cached and never read again. */
+    /** The number of bits to flip in SST files. It is high because a busy member never rereads most of its blocks. */
     private static final int TABLE_BITS = 40;
 
     private static final Duration EXIT_WAIT = Duration.ofSeconds(2);

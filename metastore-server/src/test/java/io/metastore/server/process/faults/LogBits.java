@@ -73,7 +73,7 @@ final class LogBits {
         }
     }
 
-    /** Up to three bits, each in any of these frames. */
+    /** Chooses up to three random bits in these frames. */
     static BitFlips choose(List<BitFlips.Range> frames, Random random) {
         return BitFlips.among(frames, 1 + random.nextInt(3), random);
     }

@@ -51,7 +51,7 @@ enum Means {
         return false;
     }
 
-    /** Does one of these steps need it? */
+    /** Whether any of the steps needs this capability. */
     boolean areNeededFor(Collection<FaultStep> steps) {
         return steps.stream().anyMatch(step -> step.kind().means() == this);
     }

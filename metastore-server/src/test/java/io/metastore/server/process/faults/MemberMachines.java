@@ -57,17 +57,17 @@ final class MemberMachines implements AutoCloseable {
         }
     }
 
-    /** One for each member, or none. */
+    /** Returns one disk per member, or an empty list if no fault needs disks. */
     List<LoopDisk> disks() {
         return disks;
     }
 
-    /** One for each member, or none. */
+    /** Returns one LD_PRELOAD control per member, or an empty list if no fault needs them. */
     List<Preload> preloads() {
         return preloads;
     }
 
-    /** One for each member, or none. */
+    /** Returns one failpoint trap per member, or an empty list if no fault needs them. */
     List<Trap> traps() {
         return traps;
     }

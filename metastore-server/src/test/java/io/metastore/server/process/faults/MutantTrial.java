@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
  */
 record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, int snapshotCount) {
 
-    /** A defect that shows now and then only may need a second round. */
+    /** An intermittent defect may take several rounds to appear. */
     private static final int MAX_ROUNDS = 5;
 
     /** The convergence timeout. A round with diverged members waits for all of it. */
@@ -47,7 +47,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     private static final Set<Rule> LEASES =
             EnumSet.of(Rule.LEASE_DOES_NOT_END_EARLY, Rule.LEASE_ENDS, Rule.LEASE_LEAVES_NO_GHOST);
 
-    /** A follower that is cut off once often misses too little to be sent a snapshot. */
+    /** Isolates a follower repeatedly, because after one partition it often lags too little to need a snapshot. */
     private static final List<FaultKind> OFTEN_ALONE = Collections.nCopies(4, FOLLOWER_ALONE);
 
     private static final int RARELY = 500;
@@ -141,7 +141,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
         return new MutantTrial(mutant, faults, EnumSet.of(first, others), OFTEN);
     }
 
-    /** Runs rounds, each on a new cluster, until one of the rules is found broken. */
+    /** Runs rounds, each on a new cluster, until one of the rules is violated. */
     Result run(Program server, Path directory, long seed) {
         long start = System.nanoTime();
         Path effects = made(directory.resolve("effects"));

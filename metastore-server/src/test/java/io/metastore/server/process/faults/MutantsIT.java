@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("faults")
-// Some mutants take long. The thread that distributes the test classes starts with the last one.
+// Order this slow class last, because the thread that distributes the test classes runs the last one first.
 @Order(Integer.MAX_VALUE)
 class MutantsIT {
 

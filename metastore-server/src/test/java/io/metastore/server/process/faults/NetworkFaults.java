@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** Links are cut or slow: between members, or between a member and its clients. */
+/** Faults that cut or slow down the links between members, or between a member and its clients. */
 final class NetworkFaults {
 
     private final Scene scene;
@@ -46,7 +46,7 @@ final class NetworkFaults {
         return ", but member %d reads alone".formatted(victim);
     }
 
-    /** All but the victim must serve. */
+    /** Cuts the links. All members except the victim must keep serving. */
     String partition(FaultStep step, Collection<Link> links, int victim) {
         return healed(step, whileCut(step, links, () -> {
             scene.last(step, Set.of(victim));
@@ -54,7 +54,7 @@ final class NetworkFaults {
         }));
     }
 
-    /** There are several majorities, and one of them must serve. */
+    /** Cuts the links so that several overlapping majorities remain. One of them must keep serving. */
     String overlap(FaultStep step, Collection<Link> links) {
         return healed(step, whileCut(step, links, () -> ", writes at members " + scene.lastWithAnyMajority(step)));
     }
@@ -121,7 +121,7 @@ final class NetworkFaults {
                 .formatted(step.reset() ? "connections reset" : "bytes held", links.size(), seen);
     }
 
-    /** As {@link #whileCut}. */
+    /** Like {@link #whileCut}, but slows the links down. */
     String whileSlow(FaultStep step, Collection<Link> links, Supplier<String> meanwhile) {
         long before = delayed(links);
         network.set(links, Link.State.SLOW, step.delay());

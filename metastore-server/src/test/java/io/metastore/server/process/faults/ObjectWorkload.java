@@ -62,7 +62,7 @@ final class ObjectWorkload {
         } else if (call.response() instanceof TxnResponse changed) {
             follow((TxnRequest) call.request(), changed);
         } else if (changesLeft == 0) {
-            page = firstPage(); // the rest may have been compacted
+            page = firstPage(); // the list's revision may have been compacted
         }
     }
 

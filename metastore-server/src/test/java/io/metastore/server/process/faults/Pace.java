@@ -10,7 +10,10 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Pace {
 
-    /** Longer than {@link #REST}: all clients are at work when a step begins. A failpoint may be reached later. */
+    /**
+     * Longer than {@link #REST}, so that no client is still pausing when a fault begins. A failpoint may be reached
+     * later.
+     */
     private static final Duration BEFORE_FAULT = Duration.ofMillis(150);
 
     private static final Duration INTO_FAULT = Duration.ofMillis(350);

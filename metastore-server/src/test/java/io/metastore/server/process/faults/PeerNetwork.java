@@ -55,17 +55,17 @@ final class PeerNetwork implements AutoCloseable {
         return links.computeIfAbsent(from * 1_000L + to, key -> new Link(from, to));
     }
 
-    /** The links that leave the member. */
+    /** Returns the member's outbound links. */
     List<Link> outOf(int member) {
         return others(member).stream().map(other -> link(member, other)).toList();
     }
 
-    /** The links that reach the member. */
+    /** Returns the member's inbound links. */
     List<Link> into(int member) {
         return others(member).stream().map(other -> link(other, member)).toList();
     }
 
-    /** The links that leave or reach any of these members. */
+    /** Returns the inbound and outbound links of these members. */
     List<Link> around(Set<Integer> some) {
         return where(link -> some.contains(link.from()) || some.contains(link.to()));
     }
@@ -95,7 +95,7 @@ final class PeerNetwork implements AutoCloseable {
         return all;
     }
 
-    /** Puts links into a state; those that are cut lose their connections. */
+    /** Sets the state of the links. Cutting a link resets its connections. */
     void set(Collection<Link> changed, Link.State state, Duration delay) {
         changed.forEach(link -> link.become(state, delay));
         if (state == Link.State.CUT) {
@@ -108,7 +108,7 @@ final class PeerNetwork implements AutoCloseable {
         proxies.forEach(PeerProxy::open);
     }
 
-    /** The number of the member that called from this port to that one. */
+    /** Returns the index of the member that opened the connection between these ports. */
     OptionalInt callerFrom(int localPort, int remotePort) throws IOException {
         List<Long> running = members.stream()
                 .filter(ProcessMember::isAlive)

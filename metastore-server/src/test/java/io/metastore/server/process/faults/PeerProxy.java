@@ -48,7 +48,7 @@ final class PeerProxy implements AutoCloseable {
                 });
     }
 
-    /** Ends all connections to the member, and refuses new ones until {@link #open}. */
+    /** Closes all connections to the member, and refuses new ones until {@link #open}. */
     void shut() {
         refused.set(0);
         shut = true;
@@ -59,7 +59,7 @@ final class PeerProxy implements AutoCloseable {
         shut = false;
     }
 
-    /** How many connections were refused since it was last shut. */
+    /** Returns the number of connections refused since the last {@link #shut}. */
     int refused() {
         return refused.get();
     }

@@ -12,8 +12,9 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Requests that each concern one key, as if it were a register: read, write, compare and write, delete. A group of clients works
- * on the same few registers, and on others after some hundred calls, so that the history of each can be searched.
+ * Generates single-key requests that treat a key as a register: get, put, compare-and-swap and delete. A group of
+ * clients shares a few keys, and switches to new ones every few hundred calls to keep each history short enough for the
+ * linearizability search.
  */
 final class RegisterWorkload {
 
@@ -28,7 +29,7 @@ final class RegisterWorkload {
     private final int client;
     private final Era era;
 
-    /** Which registers are in use; the clients of a group share one. */
+    /** Selects the keys that a group of clients currently shares. */
     static final class Era {
 
         private final int group;

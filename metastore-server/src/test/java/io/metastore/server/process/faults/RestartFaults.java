@@ -13,7 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** A member restarts in a changed environment, or on an older copy of its log. */
 final class RestartFaults {
-    /** The log's high-water mark may be a second old; the rest allows for a busy machine. */
+    /** The log's record of its synced position may be a second old. The extra time allows for a busy machine. */
     private static final Duration HIGH_WATER_MARK_DELAY = Duration.ofSeconds(3);
 
     private final Scene scene;

@@ -33,7 +33,7 @@ final class ResumingWatch {
         this.current = open(FIRST_REVISION);
     }
 
-    /** The newest revision that came, 1 before the first. */
+    /** Returns the revision of the newest received event, or 1 before the first event. */
     synchronized long lastRevision() {
         return streams.stream().mapToLong(RecordedWatch::lastRevision).reduce(FIRST_REVISION - 1, Math::max);
     }

@@ -82,7 +82,7 @@ final class Scene {
         return violations;
     }
 
-    /** SIGKILL. */
+    /** Sends SIGKILL to the members. */
     void kill(Collection<Integer> doomed) {
         doomed.forEach(member -> member(member).kill());
     }
@@ -159,7 +159,7 @@ final class Scene {
         for (int member : members) {
             patience.holds(() -> {
                 boolean hadEnded = !member(member).isAlive();
-                meanwhile.run(); // may start it again
+                meanwhile.run(); // may restart the member
                 return load.acknowledgedWrites(member) > before.get(member)
                         || (hadEnded && !member(member).isAlive());
             });

@@ -31,7 +31,7 @@ final class StateBits {
 
     private StateBits() {}
 
-    /** The blocks of each whole table. */
+    /** Returns the byte ranges of the blocks in each complete SST file. */
     static List<Range> tables(Path state) {
         List<Range> ranges = new ArrayList<>();
         for (Path file : files(state, ".+\\.sst")) {

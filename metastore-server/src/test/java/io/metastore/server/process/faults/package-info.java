@@ -1,8 +1,8 @@
 /**
- * Three packaged members, load on all of them, and one fault after the other: kills, pauses, partitions of every shape, slow
- * links, power cuts, disks that fill or fail, clocks that jump. What clients and watchers saw is recorded and
- * must be one history, which all members hold at the end. The schedule comes from a seed, which is printed; each fault proves
- * that it had an effect, or the run fails.
+ * Runs three packaged members under load and injects one fault after another: kills, pauses, partitions, slow links,
+ * power cuts, full or failing disks, and clock jumps. The recorded responses and watch events must form one consistent
+ * history, which must match every member's final state. A printed seed determines the schedule. The run fails if a
+ * fault has no observable effect.
  */
 @NullMarked
 package io.metastore.server.process.faults;

@@ -13,7 +13,7 @@ public final class EventLog {
 
     private final NavigableMap<Long, List<Event>> byRevision = new TreeMap<>();
 
-    /** Appends an event that is not older than those before. */
+    /** Appends an event. Its revision must not be lower than the previous event's. */
     public void add(Event event) {
         byRevision
                 .computeIfAbsent(event.getKv().getModRevision(), revision -> new ArrayList<>())
@@ -41,7 +41,7 @@ public final class EventLog {
         return copy;
     }
 
-    /** For tests that break a log on purpose. */
+    /** Exposes the events to tests that corrupt the log on purpose. */
     NavigableMap<Long, List<Event>> mutable() {
         return byRevision;
     }

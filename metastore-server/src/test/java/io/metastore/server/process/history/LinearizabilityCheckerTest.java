@@ -146,7 +146,7 @@ class LinearizabilityCheckerTest {
 
     /** Swaps two responses in short histories. A brute-force search determines which remain linearizable. */
     @Test
-    void agreesWithTryingAllOrders() {
+    void agreesWithBruteForceSearch() {
         int linearizable = 0;
         for (long seed = 0; seed < SHORT_HISTORIES; seed++) {
             SimulatedRegister register = new SimulatedRegister(seed, CLIENTS);

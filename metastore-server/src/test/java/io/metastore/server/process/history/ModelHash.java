@@ -37,7 +37,7 @@ public final class ModelHash {
         return (int) crc.getValue();
     }
 
-    /** A key that the newest revision deleted and put again does not count. */
+    /** Whether any key is live. A key that the newest revision deleted and put again does not count. */
     private static boolean keepsAny(EventLog log, Set<Event> keep) {
         Set<ByteString> keys = new HashSet<>();
         keep.forEach(event -> keys.add(event.getKv().getKey()));
@@ -47,7 +47,10 @@ public final class ModelHash {
         return !keys.isEmpty();
     }
 
-    /** No two events are equal: of two changes of a key in one revision the versions differ. */
+    /**
+     * Returns the newest event of each live key. A set suffices, because two changes to a key in one revision differ in
+     * version.
+     */
     private static Set<Event> newestAlive(EventLog log, long atRevision) {
         Map<ByteString, Event> newest = new HashMap<>();
         log.byRevision().forEach((revision, events) -> {

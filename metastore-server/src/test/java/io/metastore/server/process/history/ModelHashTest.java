@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The numbers that a real etcd gave for these histories. */
+/** The expected hashes come from a real etcd with the same histories. */
 @Timeout(value = 10, unit = TimeUnit.SECONDS)
 class ModelHashTest {
 

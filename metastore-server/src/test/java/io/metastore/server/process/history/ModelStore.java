@@ -50,7 +50,7 @@ public final class ModelStore {
         return keys;
     }
 
-    /** Executes the request; the revision moves on if it changed something. */
+    /** Executes the request, and increments the revision if a key changed. */
     Effect execute(Message request) {
         before.clear();
         List<Event> events = new ArrayList<>();

@@ -18,10 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One key, as if there were no others and no revisions: its value and how often it was written since it was created. Absent is
- * version 0.
- */
+/** The state of a single key, without revisions: its value and version. Version 0 means that the key is absent. */
 record Register(ByteString value, long version) {
 
     static final Register ABSENT = new Register(ByteString.EMPTY, 0);

@@ -286,7 +286,7 @@ public final class RevisionChecker {
         }
     }
 
-    /** The response with nothing but this revision in its header, as the model has it. */
+    /** Returns the response with only this revision in its header, like the model's responses. */
     private static Message withHeader(Message response, long revision) {
         var field = response.getDescriptorForType().findFieldByName("header");
         return response.toBuilder()

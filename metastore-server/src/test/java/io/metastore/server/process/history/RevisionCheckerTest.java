@@ -30,7 +30,7 @@ class RevisionCheckerTest {
     private static final int HISTORIES = 60;
     private static final int CALLS = 200;
 
-    /** Each breaks a sound history in one place, if the history has such a place. */
+    /** Each mutant injects one defect into a correct history, if the history has a suitable place. */
     private enum Mutant {
         LOG_ENDS_BEFORE_AN_ACKNOWLEDGED_WRITE(Rule.ACKNOWLEDGED_IS_NEVER_LOST) {
             @Override
@@ -130,7 +130,7 @@ class RevisionCheckerTest {
             Optional<Broken> of(SimulatedHistory history, Random random) {
                 EventLog log = history.log().copy();
                 List<Event> events = log.mutable().get(2 + random.nextLong(log.lastRevision() - 1));
-                int last = events.size() - 1; // a delete comes first, if at all
+                int last = events.size() - 1; // a delete, if there is one, precedes the puts
                 Event.Builder changed = events.get(last).toBuilder();
                 changed.getKvBuilder().setValue(changed.getKv().getValue().concat(ByteString.copyFromUtf8("!")));
                 events.set(last, changed.build());
@@ -303,7 +303,7 @@ class RevisionCheckerTest {
 
     @ParameterizedTest
     @EnumSource(Mutant.class)
-    void findsTheBreach(Mutant mutant) {
+    void detectsTheInjectedViolation(Mutant mutant) {
         int broken = 0;
         for (long seed = 0; seed < HISTORIES; seed++) {
             Optional<Broken> history = mutant.of(new SimulatedHistory(seed, CALLS), new Random(seed));

@@ -46,7 +46,7 @@ final class SimulatedHistory {
         return log;
     }
 
-    /** A watch of the log that a correct server could have served. */
+    /** Returns a record of a watch on this history, as a correct server could have served it. */
     WatchRecord watch() {
         long start = 2L + random.nextInt((int) log.lastRevision() / 2);
         WatchCreateRequest request = WatchCreateRequest.newBuilder()

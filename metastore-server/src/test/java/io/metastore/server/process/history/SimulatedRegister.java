@@ -117,7 +117,7 @@ final class SimulatedRegister {
                 lost ? null : response));
     }
 
-    /** A store like this one, to be changed at will. */
+    /** Returns an independent copy of the store. */
     ModelStore copy() {
         ModelStore copy = new ModelStore();
         copy.follow(now.keys().values().stream()

@@ -22,7 +22,7 @@ class WatchCheckerTest {
 
     private static final int WATCHES = 100;
 
-    /** Each breaks the responses of a sound watch in one place; {@code at} is a response with events. */
+    /** Each mutant injects one defect into a correct watch. {@code at} selects a response that has events. */
     private enum Mutant {
         RESPONSE_LOST(Rule.WATCH_IS_COMPLETE) {
             @Override
@@ -143,7 +143,7 @@ class WatchCheckerTest {
 
     @ParameterizedTest
     @EnumSource(Mutant.class)
-    void findsTheBreach(Mutant mutant) {
+    void detectsTheInjectedViolation(Mutant mutant) {
         int broken = 0;
         for (long seed = 0; seed < WATCHES; seed++) {
             SimulatedHistory history = new SimulatedHistory(seed, 100);

@@ -12,13 +12,13 @@ import io.metastore.storage.mvcc.WriteTxn;
 import io.metastore.storage.state.Outcome;
 import net.bytebuddy.asm.Advice;
 
-/** Defects that corrupt responses but leave the state correct. Public where woven code calls it. */
+/** Defects that corrupt responses but leave the state correct. Public for the code injected into the server. */
 public final class AnswerMutations {
 
     /** The protobuf tag of the lease, which is the last field of a marshaled KeyValue. */
     private static final byte LEASE_TAG = 6 << 3;
 
-    /** Leases that are granted for ever have ids below this, in one byte. */
+    /** The workload's permanent leases have IDs below this value, which encode in one byte. */
     private static final int LONG_ID = 32;
 
     private AnswerMutations() {}
@@ -63,7 +63,7 @@ public final class AnswerMutations {
         return changed;
     }
 
-    @SuppressWarnings("UnusedVariable") // arguments are those of the method that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class HeaderLate {
 
         private HeaderLate() {}
@@ -76,7 +76,7 @@ public final class AnswerMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class PreviousPresent {
 
         private PreviousPresent() {}
@@ -90,7 +90,7 @@ public final class AnswerMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Certain {
 
         private Certain() {}
@@ -101,7 +101,7 @@ public final class AnswerMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class LeaseNotHashed {
 
         private LeaseNotHashed() {}

@@ -5,7 +5,7 @@ import io.metastore.storage.state.Outcome;
 import net.bytebuddy.asm.Advice;
 import org.jspecify.annotations.Nullable;
 
-/** Defects of compactions. Public where woven code calls it. */
+/** Defects in compaction. Public for the code injected into the server. */
 public final class CompactionMutations {
 
     private static final boolean IS_M2 = OwnName.is("m2");
@@ -35,7 +35,7 @@ public final class CompactionMutations {
             return passedOver();
         }
 
-        @SuppressWarnings("UnusedVariable") // the outcome is that of the method that it is woven into
+        @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
         @Advice.OnMethodExit
         static void exit(@Advice.Enter @Nullable Outcome passedOver, @Advice.Return(readOnly = false) Outcome outcome) {
             if (passedOver != null) {
@@ -44,7 +44,7 @@ public final class CompactionMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // sets the advised method's return value
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class TooFar {
 
         private TooFar() {}

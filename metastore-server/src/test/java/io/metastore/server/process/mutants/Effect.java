@@ -31,7 +31,7 @@ public final class Effect {
 
     private Effect() {}
 
-    /** The option for a JVM by which it counts in this directory. */
+    /** Returns the JVM option that makes a mutant keep its count in this directory. */
     static String option(Path directory) {
         return "-D%s=%s".formatted(PROPERTY, directory);
     }

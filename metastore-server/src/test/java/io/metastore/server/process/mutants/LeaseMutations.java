@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import net.bytebuddy.asm.Advice;
 import org.jspecify.annotations.Nullable;
 
-/** Defects of leases. Public where woven code calls it. */
+/** Defects in lease handling. Public for the code injected into the server. */
 public final class LeaseMutations {
 
     /** The minimum TTL of a renewed lease, in seconds. */
@@ -77,7 +77,7 @@ public final class LeaseMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // the argument is that of the method that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Shortened {
 
         private Shortened() {}
@@ -88,7 +88,7 @@ public final class LeaseMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // sets the advised method's return value
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class CountedByAnyone {
 
         private CountedByAnyone() {}
@@ -99,7 +99,7 @@ public final class LeaseMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above, the response
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class NotRenewed {
 
         private NotRenewed() {}
@@ -119,7 +119,7 @@ public final class LeaseMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above, the keys
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class KeysLeft {
 
         private KeysLeft() {}

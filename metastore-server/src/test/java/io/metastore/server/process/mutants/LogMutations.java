@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 
-/** Defects in the Raft log and in committing entries. Public where woven code calls it. */
+/** Defects in the Raft log and in committing entries. Public for the code injected into the server. */
 public final class LogMutations {
 
     private static final int TAIL_ENTRIES = 10;
@@ -25,7 +25,7 @@ public final class LogMutations {
 
     private LogMutations() {}
 
-    /** The method that stands for {@link Ballot#isGranted}. */
+    /** Returns the method that replaces {@link Ballot#isGranted}. */
     static Method granted() {
         try {
             return LogMutations.class.getMethod("isGranted", Ballot.class);
@@ -103,7 +103,7 @@ public final class LogMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // the entries are those of the method that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Replayed {
 
         private Replayed() {}

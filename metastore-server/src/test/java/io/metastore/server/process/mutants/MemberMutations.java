@@ -6,14 +6,14 @@ import io.metastore.storage.state.Outcome;
 import net.bytebuddy.asm.Advice;
 import org.jspecify.annotations.Nullable;
 
-/** Defects of the member list. Public where woven code calls it. */
+/** Defects in the member list. Public for the code injected into the server. */
 public final class MemberMutations {
 
     private static final boolean IS_M2 = OwnName.is("m2");
 
     private MemberMutations() {}
 
-    /** Returns a fake outcome if the publication is skipped, otherwise null. */
+    /** Returns a fake outcome if publishing the member's attributes is skipped, otherwise null. */
     public static @Nullable Outcome passedOver(PublishMember publication) {
         if (!IS_M2 || !publication.member().name().equals("m3")) {
             return null;
@@ -31,7 +31,7 @@ public final class MemberMutations {
             return passedOver(publication);
         }
 
-        @SuppressWarnings("UnusedVariable") // the outcome is that of the method that it is woven into
+        @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
         @Advice.OnMethodExit
         static void exit(@Advice.Enter @Nullable Outcome passedOver, @Advice.Return(readOnly = false) Outcome outcome) {
             if (passedOver != null) {

@@ -17,7 +17,7 @@ import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.pool.TypePool;
 import org.jspecify.annotations.Nullable;
 
-/** A defect of one method. Each is a mistake that a store like this one could have, or that another one had. */
+/** A defect to inject into one server method. Each is a plausible bug, or one that a similar store has had. */
 public enum Mutant {
     READS_ASK_NOBODY(
             "a linearizable read does not ask a quorum",
@@ -169,7 +169,7 @@ public enum Mutant {
         return defect;
     }
 
-    /** The options that make a member's JVM this mutant. Its jar goes into the directory, where its effects are counted too. */
+    /** Returns the JVM options that inject this defect. The directory holds the agent jar and the effect counts. */
     public String javaOptions(Path directory) {
         String agent =
                 WovenJar.write(directory.resolve("mutant.jar"), Map.of(target.type(), changedClass()), Effect.class);
@@ -181,7 +181,8 @@ public enum Mutant {
         ClassFileLocator classes = ClassFileLocator.ForClassLoader.of(Mutant.class.getClassLoader());
         TypePool types = TypePool.Default.of(classes);
         return new ByteBuddy()
-                .with(Implementation.Context.Disabled.Factory.INSTANCE) // a class that is redefined can get no members
+                // Redefining a class cannot add fields or methods.
+                .with(Implementation.Context.Disabled.Factory.INSTANCE)
                 .redefine(types.describe(target.type()).resolve(), classes)
                 .visit(change(types, classes))
                 .make()

@@ -7,7 +7,7 @@ final class OwnName {
 
     private OwnName() {}
 
-    /** Whether this process is that member. */
+    /** Whether this process is the member with the given name. */
     static boolean is(String name) {
         return List.of(System.getProperty("sun.java.command", "").split(" ", -1))
                 .contains("--name=" + name);

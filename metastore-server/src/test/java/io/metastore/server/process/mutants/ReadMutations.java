@@ -4,7 +4,7 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.storage.mvcc.MvccStore;
 import net.bytebuddy.asm.Advice;
 
-/** Defects of reads. Public where woven code calls it. */
+/** Defects in reads. Public for the code injected into the server. */
 public final class ReadMutations {
 
     private static final int REVISIONS_BACK = 10;
@@ -46,7 +46,7 @@ public final class ReadMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // arguments are those of the method that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Early {
 
         private Early() {}
@@ -59,7 +59,7 @@ public final class ReadMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Mixed {
 
         private Mixed() {}

@@ -3,7 +3,7 @@ package io.metastore.server.process.mutants;
 import java.util.Map;
 import net.bytebuddy.asm.Advice;
 
-/** Defects in installing the leader's snapshot. Public where woven code calls it. */
+/** Defects in installing the leader's snapshot. Public for the code injected into the server. */
 public final class SnapshotMutations {
 
     private SnapshotMutations() {}
@@ -23,7 +23,7 @@ public final class SnapshotMutations {
         }
     }
 
-    /** The method does nothing. */
+    /** Skips the body of the server's method. */
     static final class Omitted {
 
         private Omitted() {}

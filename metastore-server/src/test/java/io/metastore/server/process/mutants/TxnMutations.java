@@ -7,10 +7,13 @@ import io.metastore.storage.state.Command;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 
-/** Defects of transactions. Public where woven code calls it. */
+/** Defects in transactions. Public for the code injected into the server. */
 public final class TxnMutations {
 
-    /** One in this many no-op transactions consumes a revision. If that is the last, watches wait for its events. */
+    /**
+     * One in this many no-op transactions consumes a revision. If that revision is the newest, watches wait for events
+     * that never come.
+     */
     private static final int WITHOUT_CHANGE = 5;
 
     private TxnMutations() {}
@@ -23,7 +26,7 @@ public final class TxnMutations {
         keys.begin();
     }
 
-    /** The same on all members, as each has counted the same transactions. */
+    /** Occasionally increments the revision after a no-op txn. All members agree, because they count the same txns. */
     public static long afterIdle(long lastRevision, boolean isIdle) {
         return isIdle && Effect.isDue(WITHOUT_CHANGE) ? lastRevision + 1 : lastRevision;
     }
@@ -61,7 +64,7 @@ public final class TxnMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // the field is that of the class that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Counted {
 
         private Counted() {}
@@ -80,7 +83,7 @@ public final class TxnMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Tolerated {
 
         private Tolerated() {}

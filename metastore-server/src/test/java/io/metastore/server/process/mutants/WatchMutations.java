@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 
-/** Defects of watches. Public where woven code calls it. */
+/** Defects in watches. Public for the code injected into the server. */
 public final class WatchMutations {
 
     private static final int BATCHES_BETWEEN_LOSSES = 10;
@@ -31,7 +31,7 @@ public final class WatchMutations {
         return revision + 1;
     }
 
-    @SuppressWarnings("UnusedVariable") // arguments are those of the method that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Dropped {
 
         private Dropped() {}
@@ -42,7 +42,7 @@ public final class WatchMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Twice {
 
         private Twice() {}
@@ -53,7 +53,7 @@ public final class WatchMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class TooFar {
 
         private TooFar() {}

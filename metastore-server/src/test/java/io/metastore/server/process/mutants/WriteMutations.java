@@ -11,7 +11,7 @@ import java.util.List;
 import net.bytebuddy.asm.Advice;
 import org.jspecify.annotations.Nullable;
 
-/** Defects of changes. Public where woven code calls it. */
+/** Defects in writes. Public for the code injected into the server. */
 public final class WriteMutations {
 
     private static final int PUTS_BETWEEN_MISTAKES = 5;
@@ -65,7 +65,7 @@ public final class WriteMutations {
         return revision - 1;
     }
 
-    @SuppressWarnings("UnusedVariable") // arguments are those of the method that it is woven into
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Refused {
 
         private Refused() {}
@@ -78,7 +78,7 @@ public final class WriteMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Skipped {
 
         private Skipped() {}
@@ -97,7 +97,7 @@ public final class WriteMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Holds {
 
         private Holds() {}
@@ -108,7 +108,7 @@ public final class WriteMutations {
         }
     }
 
-    @SuppressWarnings("UnusedVariable") // as above
+    @SuppressWarnings("UnusedVariable") // Byte Buddy inlines the assignment into the server's method
     static final class Falls {
 
         private Falls() {}

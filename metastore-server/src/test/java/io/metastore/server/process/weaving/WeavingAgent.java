@@ -19,7 +19,7 @@ public final class WeavingAgent {
 
     private WeavingAgent() {}
 
-    /** Called by the JVM before the server's main method, with the names of the classes between commas. */
+    /** Called by the JVM before the server's main method, with a comma-separated list of class names. */
     public static void premain(String types, Instrumentation instrumentation)
             throws IOException, ClassNotFoundException, UnmodifiableClassException {
         ClassLoader loader = ClassLoader.getSystemClassLoader();

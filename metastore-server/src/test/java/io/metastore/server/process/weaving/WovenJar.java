@@ -12,7 +12,10 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 
-/** The jar of a {@link WeavingAgent}. Its classes are changed here, in the test: a member starts as fast as without it. */
+/**
+ * The jar of a {@link WeavingAgent}. The test JVM modifies the classes in advance, so that the agent does not slow down
+ * a member's startup.
+ */
 public final class WovenJar {
 
     private WovenJar() {}

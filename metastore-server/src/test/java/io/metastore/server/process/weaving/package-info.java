@@ -1,4 +1,4 @@
-/** Packaged members with some classes changed: how failpoints and mutants get into a server that has no code for them. */
+/** A Java agent that injects failpoints and mutants into the packaged server by replacing some of its classes. */
 @NullMarked
 package io.metastore.server.process.weaving;
 

@@ -87,7 +87,7 @@ class AuthStoreTest {
 
     @Test
     void namesAreInTheOrderOfTheirBytes() {
-        // UTF-16 would have these two the other way round.
+        // UTF-16 order would reverse the first two names.
         play("user add \uff5e h; user add \ud83d\ude00 h; user add b h; user add a h");
 
         assertThat(store.state().userNames()).containsExactly("a", "b", "\uff5e", "\ud83d\ude00");

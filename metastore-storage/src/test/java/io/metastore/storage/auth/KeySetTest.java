@@ -53,7 +53,7 @@ class KeySetTest {
     }
 
     @Test
-    void aPointIsTheRangeUpToItsSuccessor() {
+    void singleKeyEqualsTheRangeUpToItsSuccessor() {
         Key key = Key.of("k");
 
         assertThat(setOf("k").contains(new KeyRange(key, key.successor()))).isTrue();

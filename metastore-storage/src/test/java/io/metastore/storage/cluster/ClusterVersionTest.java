@@ -22,7 +22,7 @@ class ClusterVersionTest {
                 "3.6.0+b",
                 "3.6.0-a+b-c"
             })
-    void twoOrThreeNumbersAreAVersion(String text) {
+    void parsesVersionsWithTwoOrThreeComponents(String text) {
         assertThat(ClusterVersion.parse(text)).contains(new ClusterVersion(3, 6));
     }
 

@@ -296,7 +296,7 @@ abstract class EngineContractTest {
     }
 
     @Test
-    void aSnapshotShowsAllBucketsAsTheyWere() {
+    void snapshotIsAPointInTimeViewOfAllBuckets() {
         put("a", "1");
         put("b", "1");
         try (EngineSnapshot snapshot = engine.snapshot()) {

@@ -237,7 +237,7 @@ class RocksEngineTest extends EngineContractTest {
         compactWhile(engine::close);
     }
 
-    /** Tables that overlap and take a while to be compacted. */
+    /** Writes overlapping SST files that take a while to compact. */
     private void fillTables() {
         engine.close();
         engine = RocksEngine.open(dir.resolve("large"), new EngineConfig(128 << 20, 96 << 20, 4096, 2));

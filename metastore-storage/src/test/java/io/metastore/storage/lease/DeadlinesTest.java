@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 class DeadlinesTest {
 
     @Property(tries = 500)
-    void firesExactlyWhatAModelFiresAndInItsOrder(@ForAll long seed) {
+    void timersFireInTheSameOrderAsInTheModel(@ForAll long seed) {
         Random random = new Random(seed);
         Deadlines<Integer> deadlines = new Deadlines<>();
         List<Timer<Integer>> timers = new ArrayList<>();

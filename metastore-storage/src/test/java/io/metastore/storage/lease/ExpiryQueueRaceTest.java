@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Timeout;
 
-/** Renewals, expiry, revocation and the clock on threads of their own. */
+/** Runs renewals, expiry, revocation and the clock on separate threads. */
 class ExpiryQueueRaceTest {
     private static final int LEASES = 50;
     private static final int RENEWALS = 100_000;
@@ -32,7 +32,7 @@ class ExpiryQueueRaceTest {
 
     @RepeatedTest(3)
     @Timeout(60)
-    void noLeaseEndsBeforeTheTimeThatARenewalPromised() throws Exception {
+    void noLeaseExpiresBeforeItsAcknowledgedDeadline() throws Exception {
         queue.promote(0);
         for (long id = 1; id <= LEASES; id++) {
             queue.granted(new Lease(id, TTL_SECONDS, 0));

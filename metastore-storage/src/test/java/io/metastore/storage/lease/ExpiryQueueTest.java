@@ -51,7 +51,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void renewalGivesTheFullTimeAgain() {
+    void renewalResetsTheTtl() {
         queue.promote(0);
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(9));
@@ -153,7 +153,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void aNewLeaderCountsFromTheCheckpoint() {
+    void newLeaderUsesTheCheckpointedTtl() {
         queue.granted(new Lease(1, 1000, 0));
         queue.checkpointed(new Lease(1, 1000, 400));
         queue.promote(ELECTION.toNanos());
@@ -195,7 +195,7 @@ class ExpiryQueueTest {
     }
 
     @Test
-    void leasesAreListedByWhatIsLeftOfThem() {
+    void leasesAreListedByRemainingTtl() {
         queue.promote(0);
         queue.granted(new Lease(1, 100, 0));
         queue.granted(new Lease(2, 50, 0));

@@ -3,11 +3,11 @@ package io.metastore.storage.lease;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** A clock that stands still until it is moved. */
+/** A clock that only the test advances. */
 public final class ManualTime implements LongSupplier {
     private long nanos;
 
-    /** Anything may be the origin, as with System.nanoTime. */
+    /** The origin is arbitrary, as with System.nanoTime. */
     public ManualTime(long origin) {
         nanos = origin;
     }

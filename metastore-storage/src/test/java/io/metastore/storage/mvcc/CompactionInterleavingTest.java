@@ -10,11 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The timing of a compaction must affect neither a catch-up by key nor the state that replicas compare. */
+/**
+ * The timing of a compaction must affect neither a watch that catches up by following its keys' versions nor the state
+ * that replicas compare.
+ */
 class CompactionInterleavingTest {
     private static final KeyRange RANGE = KeyRange.ofPrefix(Key.of("a/"));
 
-    /** Writes and compacts at each engine operation of the search in turn. */
+    /** Injects a write and a compaction at each engine operation of the catch-up in turn. */
     @ParameterizedTest
     @ValueSource(ints = {-1, 0, 2})
     void catchUpByKeyIsCompleteOrDeclined(int compactionOffset) throws CompactedException {

@@ -34,12 +34,12 @@ class CompactionTest {
 
     @Test
     void keepsNewestRecordsAndDropsTombstonesBelowCompactRevision() {
-        store.put("a", "1"); // 2
-        store.put("a", "2"); // 3
-        store.put("b", "1"); // 4
-        store.delete("b"); // 5
-        store.put("c", "1"); // 6
-        store.put("a", "3"); // 7
+        store.put("a", "1"); // revision 2
+        store.put("a", "2"); // revision 3
+        store.put("b", "1"); // revision 4
+        store.delete("b"); // revision 5
+        store.put("c", "1"); // revision 6
+        store.put("a", "3"); // revision 7
         store.compact(6);
         assertThat(revisions()).hasSize(6);
         store.erase();
@@ -50,9 +50,9 @@ class CompactionTest {
 
     @Test
     void keepsTombstoneAtCompactRevisionUntilNextCompaction() {
-        store.put("a", "1"); // 2
-        store.delete("a"); // 3
-        store.put("b", "1"); // 4
+        store.put("a", "1"); // revision 2
+        store.delete("a"); // revision 3
+        store.put("b", "1"); // revision 4
         store.compact(3);
         store.erase();
         assertThat(revisions()).containsExactly("3.0t", "4.0");
@@ -107,10 +107,10 @@ class CompactionTest {
 
     @Test
     void aKeyPutAgainAfterItsTombstoneStays() {
-        store.put("a", "1"); // 2
-        store.delete("a"); // 3
-        store.put("a", "2"); // 4
-        store.put("b", "1"); // 5
+        store.put("a", "1"); // revision 2
+        store.delete("a"); // revision 3
+        store.put("a", "2"); // revision 4
+        store.put("b", "1"); // revision 5
         store.compact(5);
         store.erase();
 
@@ -121,9 +121,9 @@ class CompactionTest {
 
     @Test
     void aKeyPutWhileItsTombstoneIsBeingErasedStays() {
-        store.put("a", "1"); // 2
-        store.delete("a"); // 3
-        store.put("b", "1"); // 4
+        store.put("a", "1"); // revision 2
+        store.delete("a"); // revision 3
+        store.put("b", "1"); // revision 4
         store.compact(4);
         WriteTxn txn = store.mvcc.writer();
         txn.begin();
@@ -196,9 +196,9 @@ class CompactionTest {
             for (int i = 0; i < 5; i++) {
                 txn.put(Key.of("k" + i), ByteString.EMPTY, 0);
             }
-        }); // 2
-        store.deleteRange("k", "l"); // 3
-        store.put("b", "1"); // 4
+        }); // revision 2
+        store.deleteRange("k", "l"); // revision 3
+        store.put("b", "1"); // revision 4
         store.compact(3);
         Erasure cutShort = new Erasure(store.mvcc.state(), new Erasure.Job(-1, 3, false));
         assertThat(cutShort.slice()).isFalse();
@@ -287,7 +287,7 @@ class CompactionTest {
 
     /** Simulates a hung disk. */
     @Test
-    void closeTimesOutOnStuckSlice() throws Exception {
+    void closeTimesOutOnStuckCompactionStep() throws Exception {
         InterruptedEngine disk = new InterruptedEngine(engine);
         store = new StoreFixture(disk);
         store.put("a", "1");

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The numbers are those that etcd computes for the same histories. */
+/** The expected hashes are those that etcd computes for the same histories. */
 @Timeout(60)
 class HashKvTest {
     private static final int CYCLE = 71;
@@ -40,7 +40,7 @@ class HashKvTest {
     }
 
     @Test
-    void equalsEtcdsInTheMiddleOfCycles() {
+    void hashMatchesEtcdAtIntermediateRevisions() {
         assertThat(hashesOfCycles(false))
                 .containsExactly(
                         "4082599214 -1 35",
@@ -65,7 +65,7 @@ class HashKvTest {
     }
 
     @Test
-    void equalsEtcdsAtTheLastRevision() {
+    void hashMatchesEtcdAtTheLastRevision() {
         assertThat(hashesOfCycles(true))
                 .containsExactly(
                         "1913897190 -1 73",

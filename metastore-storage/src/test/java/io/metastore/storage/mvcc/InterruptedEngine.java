@@ -18,7 +18,7 @@ final class InterruptedEngine implements KvEngine {
     /** Runs before a point lookup. */
     Runnable beforeGet = () -> {};
 
-    /** Before the stored counts of keys are read. */
+    /** Runs before the stored key counts are read. */
     Runnable beforeCounting = () -> {};
 
     Runnable beforeFlush = () -> {};

@@ -43,13 +43,15 @@ class InterruptedReadsTest {
 
     private static final class Run {
         private static final int[] CACHE_BYTES = {0, 16 << 10, 64 << 10, 256 << 10, 8 << 20};
-        /** The smallest cache does not hold all values, and none of the longest. */
+        /** With this size, the smallest cache holds only some values, and none of the longest. */
         private static final int MAX_VALUE_BYTES = 1200;
 
         private final Random random;
         private final StoreFixture store;
         private final Set<Role> atWork = EnumSet.noneOf(Role.class);
-        /** The step budget of all roles together, because nested steps can far outnumber top-level ones. */
+        /**
+         * The step budget of the reader, writer and compactor together. Nested steps can far outnumber top-level ones.
+         */
         private int stepsLeft = 1000;
 
         /** The expected keys and values, including uncommitted writes. */
@@ -61,7 +63,7 @@ class InterruptedReadsTest {
             random = new Random(seed);
             int cacheBytes = CACHE_BYTES[random.nextInt(CACHE_BYTES.length)];
             InterruptedEngine engine = new InterruptedEngine(new MemoryEngine());
-            // Erases three records at a time, and makes no hashes, which nobody compares here.
+            // Compaction erases three records at a time and computes no hashes, because this test compares none.
             MvccConfig config = new MvccConfig(cacheBytes, 0, 1 << 20, 3, Duration.ZERO, 0, MAX_VALUE_BYTES / 2);
             store = new StoreFixture(engine, config);
             for (long revision = 0; revision <= store.mvcc.currentRevision(); revision++) {
@@ -94,7 +96,10 @@ class InterruptedReadsTest {
             }
         }
 
-        /** Runs one step of a random role, unless that role is already running or would block on the lock. */
+        /**
+         * Runs one step of the reader, writer or compactor, unless that one is already running or would block on the
+         * lock.
+         */
         private void step() {
             stepsLeft--;
             Role role = Role.values()[random.nextInt(Role.values().length)];

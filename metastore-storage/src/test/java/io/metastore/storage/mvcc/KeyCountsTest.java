@@ -98,7 +98,7 @@ class KeyCountsTest {
             });
             sizes[round] = model.subSet(500, 2500).size();
             if (round == 30) {
-                store.reopen(); // drops the earlier deltas from memory
+                store.reopen(); // drops the earlier count changes from memory
             }
         }
         KeyRange range = new KeyRange(Key.of("00500"), Key.of("02500"));
@@ -141,7 +141,7 @@ class KeyCountsTest {
         assertThat(store.mvcc.state().counts().blocks()).isLessThan(3);
     }
 
-    /** Each split would scan all tombstones in the block. */
+    /** The store counts keys per block of the key space. Each split of a block would scan all its tombstones. */
     @Test
     void keyChurnDoesNotSplitOrMergeBlocks() {
         StoreFixture store = new StoreFixture(new MemoryEngine());
@@ -196,7 +196,7 @@ class KeyCountsTest {
         store.erase();
         assertThat(store.mvcc.state().counts().blocks()).isOne();
 
-        store.reopenAfterCrash(); // before a write has stored the merges
+        store.reopenAfterCrash(); // no write has persisted the merged blocks yet
         assertThat(store.mvcc.count(KeyRange.ALL, 0)).isZero();
     }
 

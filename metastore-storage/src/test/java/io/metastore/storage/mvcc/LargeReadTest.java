@@ -119,7 +119,7 @@ class LargeReadTest {
                 .isInstanceOf(ResponseTooLargeException.class);
     }
 
-    /** A watcher may want the values that were deleted. */
+    /** A watcher with {@code prev_kv} also needs the deleted values. */
     @Test
     void deletionsOfLargeValuesAreReadInParts() throws CompactedException {
         for (int i = 0; i < 12; i++) {

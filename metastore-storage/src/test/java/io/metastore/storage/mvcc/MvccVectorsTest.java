@@ -32,7 +32,7 @@ class MvccVectorsTest {
     }
 
     @Test
-    void theLifeOfAKey() {
+    void tracksRevisionsAndVersionsOfOneKey() {
         assertThat(store.put("a", "1")).isEqualTo(2);
         assertThat(store.put("a", "2")).isEqualTo(3);
         assertThat(only("a", 0)).isEqualTo("a=2 create 2 mod 3 version 2");
@@ -52,7 +52,7 @@ class MvccVectorsTest {
 
     @Test
     void changesOfOneTransactionShareItsRevision() throws CompactedException {
-        theLifeOfAKey();
+        tracksRevisionsAndVersionsOfOneKey();
         List<Change> changes = store.apply(txn -> {
             assertThat(txn.revision()).isEqualTo(5);
             txn.put(Key.of("b"), ByteString.copyFromUtf8("1"), 0);

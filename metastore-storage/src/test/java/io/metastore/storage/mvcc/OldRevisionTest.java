@@ -52,7 +52,7 @@ class OldRevisionTest {
         assertThat(walked).isLessThan(20);
     }
 
-    /** Some keys are found from one end of their history, some from the other. */
+    /** Keys change at different rates, so that lookups search the history from both ends. */
     @Test
     void readsCorrectValuesAtEveryRevision() {
         Map<String, String> now = new HashMap<>();

@@ -166,7 +166,7 @@ class PrefixReaderTest {
         }
     }
 
-    /** Some prefixes with many keys, many with few. */
+    /** Returns a random key, so that a few prefixes get many keys and most get few. */
     private static Key key(Random random) {
         StringBuilder key = new StringBuilder(random.nextInt(10) == 0 ? "" : "/");
         for (int i = random.nextInt(5); i > 0; i--) {

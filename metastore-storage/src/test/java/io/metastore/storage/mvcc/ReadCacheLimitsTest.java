@@ -74,7 +74,7 @@ class ReadCacheLimitsTest {
     }
 
     @Test
-    void headReturnedByAReadKeepsItsValueAfterCompaction() {
+    void versionReturnedByAReadKeepsItsValueAfterCompaction() {
         String value = "v".repeat(2000);
         store.put("a/1", value);
         KeyVersion head = store.mvcc.read(view -> view.head(Key.of("a/1"))).stored;

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Counts engine lookups and cursor steps: ten times the garbage may cost at most twice the work. */
+/**
+ * Counts engine lookups and cursor steps. Ten times the garbage (records that a read must skip) may cost at most twice
+ * the work.
+ */
 class ReadCostTest {
     private static final int LIVE = 20;
     private static final int GARBAGE = 1024;
@@ -169,7 +172,7 @@ class ReadCostTest {
     }
 
     @Test
-    void rangeThatIsOnlyWrittenLeavesTheIndex() {
+    void rangeThatIsOnlyWrittenIsEvictedFromTheReadIndex() {
         Store store = new Store(Garbage.OTHER_PREFIX, 0);
         assertThat(store.fixture.mvcc.state().readCaches().bytes()).isZero();
         READS.get("list").accept(store);
@@ -209,7 +212,7 @@ class ReadCostTest {
         return "a/m" + (10 + number % LIVE);
     }
 
-    /** Garbage, followed by two versions of each live key. */
+    /** A store with records that reads must skip, followed by two versions of each live key. */
     private static final class Store {
         final StoreFixture fixture;
         final long old;

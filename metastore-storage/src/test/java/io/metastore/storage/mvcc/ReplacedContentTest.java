@@ -106,7 +106,7 @@ class ReplacedContentTest {
         assertThat(read[0].get()).isEqualTo((long) NEW_KEYS);
     }
 
-    /** The new state need not have the history that leads back to the old revision: no key would be found there. */
+    /** The restored state may lack the history of the old revision, so a read at that revision would find no keys. */
     @Test
     void prefixesAreMeasuredInOneState() throws Exception {
         Future<?>[] read = new Future<?>[1];
@@ -162,7 +162,7 @@ class ReplacedContentTest {
             rocks.onEachRecord = () -> {
                 if (Thread.currentThread() != us) {
                     reading.countDown();
-                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // ten seconds in all
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // the whole read takes ten seconds
                 }
             };
             Future<Object> result = reader.submit(() -> read.apply(onDisk));
@@ -194,7 +194,7 @@ class ReplacedContentTest {
 
     /** A lagging watcher must get a compaction error instead of an empty history. */
     @Test
-    void noChangesAreLeftOut() {
+    void historyReadDuringRestoreFailsAsCompacted() {
         Future<?>[] read = new Future<?>[1];
         engine.afterRestore = () -> read[0] = readNow(() -> store.changes(2, Long.MAX_VALUE));
 

@@ -37,7 +37,7 @@ class AuthReplayTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-    void otherBatchesAndRestartsMakeNoDifference(long seed) {
+    void stateIsIndependentOfBatchingAndRestarts(long seed) {
         random = new Random(seed);
         List<Command> log = new ArrayList<>();
         for (int i = 0; i < COMMANDS; i++) {

@@ -169,7 +169,7 @@ class CommandAccessTest {
     }
 
     @Test
-    void membersThemselvesNeedNoPermission() {
+    void internalCommandsNeedNoPermission() {
         machine.applied(Commands.compact(2));
         machine.applied(Commands.alarm(AlarmAction.GET, 1, AlarmType.NOSPACE));
         machine.applied(new Command.RevokeExpired(List.of(1L), Machine.TERM));

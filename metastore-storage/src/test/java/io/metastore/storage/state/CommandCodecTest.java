@@ -151,7 +151,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void aPasswordCannotBeWritten() {
+    void commandWithAPlaintextPasswordCannotBeEncoded() {
         assertThatThrownBy(() -> new AuthChange.AddUser(
                         AuthUserAddRequest.newBuilder().setPassword("secret").build()))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -21,7 +21,7 @@ class CompactFilesTest {
     void rewriteWaitsForFreeDiskSpace(@TempDir Path directory) {
         try (KvEngine engine = observed(new MemoryEngine());
                 StateMachine state = StateMachine.open(engine, MvccConfig.forHeap(64 << 20))) {
-            engineDirectory = directory.resolve("missing"); // has no usable space
+            engineDirectory = directory.resolve("missing"); // a missing directory has no usable space
             assertThatThrownBy(state::compactFiles).hasMessageContaining("free disk space");
             assertThat(rewrites).isZero();
 

@@ -29,7 +29,7 @@ class LeaseBoundTest {
     }
 
     @Test
-    void aLeaseIsTooLargeWhoseKeysDoNotFitTheHeap() {
+    void leaseIsTooLargeIfItsKeysDoNotFitTheHeap() {
         LeaseBound small = new LeaseBound(machine.state, 1 << 20);
 
         assertThat(small.hasManyKeys(1)).isTrue();

@@ -83,7 +83,7 @@ class LeaseCommandsTest {
     }
 
     @Test
-    void leasesWhoseIdsAreNeighboursDoNotShareKeys() {
+    void leasesWithAdjacentIdsDoNotShareKeys() {
         for (long id : new long[] {-1, 1, 2, Long.MAX_VALUE, Long.MIN_VALUE}) {
             machine.applied(Commands.grant(id, 60));
             machine.put(String.format(Locale.ROOT, "k%d lease=%d", id, id));

@@ -22,7 +22,7 @@ class LogEntryFuzzTest {
     }
 
     @Test
-    void whatEarlierSearchesKept() throws IOException {
+    void replaysSavedFuzzCorpus() throws IOException {
         for (String line : Files.readAllLines(Path.of("src/test/corpus/log-entry.base64"))) {
             assertThatCode(() -> entry(Base64.getDecoder().decode(line)))
                     .as(line)

@@ -109,7 +109,7 @@ final class Machine implements AutoCloseable {
         return answer(applied.revision(), applied.body(), response);
     }
 
-    /** The whole message, with no more than the revision in its header. */
+    /** Builds the complete response, with only the revision in its header. */
     private static Message answer(long revision, ResponseBody body, Message.Builder response) {
         assertThatSizeIsRight(body);
         response.setField(

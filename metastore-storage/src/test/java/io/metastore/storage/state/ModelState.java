@@ -319,7 +319,7 @@ final class ModelState {
         return answer.build();
     }
 
-    // The rest
+    // Other commands
 
     private void revoke(long id) {
         for (KeyValue kv : List.copyOf(keys.values())) {

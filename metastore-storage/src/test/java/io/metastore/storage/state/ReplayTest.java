@@ -26,7 +26,7 @@ class ReplayTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Timeout(60)
-    void otherBatchesAndRestartsMakeNoDifference(long seed) {
+    void stateIsIndependentOfBatchingAndRestarts(long seed) {
         List<Entry> log = new RandomCommands(-seed).entries(200);
         try (Replica oneByOne = new Replica(MemoryEngine::new, directory.resolve("a"), false);
                 Replica batched = new Replica(MemoryEngine::new, directory.resolve("b"), false)) {

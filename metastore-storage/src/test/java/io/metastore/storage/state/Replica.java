@@ -106,7 +106,7 @@ final class Replica implements AutoCloseable {
         }
     }
 
-    /** Applies entries without committing them, and loses nothing that was written before the crash. */
+    /** Simulates a crash after applying the entries but before writing their batch. Earlier writes survive. */
     void crashWhileApplying(List<Entry> batch) {
         List<Object> before = visibleState();
         for (Entry entry : batch) {
@@ -146,7 +146,7 @@ final class Replica implements AutoCloseable {
         flushed = save();
     }
 
-    /** Loses everything since the last flush. */
+    /** Simulates a crash that loses all writes since the last flush. */
     void crash() {
         close();
         engine = engines.get();

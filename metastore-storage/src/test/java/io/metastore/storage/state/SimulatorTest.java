@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SimulatorTest {
     private static final int REPLICAS = 3;
-    /** Without a cache, with values in history alone, and erasing three records at a time. */
+    /** Disables the cache, stores values only in the history, and compacts three records at a time. */
     private static final MvccConfig FRUGAL = new MvccConfig(
             0, 0, MvccConfig.DEFAULT.maxReadBytes(), 3, Duration.ZERO, MvccConfig.DEFAULT.hashedRecords(), 0);
 

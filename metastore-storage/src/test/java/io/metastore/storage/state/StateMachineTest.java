@@ -39,7 +39,7 @@ class StateMachineTest {
         machine.close();
     }
 
-    // Publication
+    // Visibility of writes
 
     @Test
     void nothingIsSeenBeforeTheBatchIsCommitted() {
@@ -298,7 +298,7 @@ class StateMachineTest {
     @Test
     void quotaRejectsWhenSizePlusCostReachesIt() {
         long size = machine.state.dbSize();
-        Command put = Commands.put("a=1"); // 258
+        Command put = Commands.put("a=1"); // costs 258 bytes of quota
 
         assertThat(machine.state.quota(size + 258).hasSpaceFor(put)).isFalse();
         assertThat(machine.state.quota(size + 259).hasSpaceFor(put)).isTrue();

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TxnTest {
     private final Machine machine = new Machine();
 
-    /** a is at version 2 with lease 7, b at version 1; zzz is not there. */
+    /** Key a is at version 2 with lease 7, key b is at version 1, and key zzz does not exist. */
     @BeforeEach
     void fill() {
         machine.applied(Commands.grant(7, 60));
@@ -58,7 +58,7 @@ class TxnTest {
                 "value(a)>1          | true",
                 "value(a)<1          | false",
                 "value(b)>a          | true",
-                // A key that isn't there has zeros, and no value.
+                // A missing key has no value, and its numeric fields compare as 0.
                 "version(zzz)=0      | true",
                 "create(zzz)=0       | true",
                 "mod(zzz)<5          | true",
@@ -76,7 +76,7 @@ class TxnTest {
                 "version([c,d))=0    | true",
                 "version([z,a))=0    | true",
                 "value([c,d))!=1     | false",
-                // All must hold.
+                // All compares must hold.
                 "version(a)=2, version(b)=1 | true",
                 "version(a)=2, version(b)=2 | false",
             })
@@ -88,7 +88,7 @@ class TxnTest {
 
     @ParameterizedTest
     @CsvSource({
-        // target, relation (by number), holds for a, holds for a key that isn't there
+        // target number, operator number, result for key a, result for a missing key
         "9, 0, true, true", // an unknown target compares as equal
         "9, 3, false, false",
         "9, 1, false, false",

@@ -67,7 +67,7 @@ final class Txns {
         };
     }
 
-    /** {@code a=1 lease=5 prev ignore_value ignore_lease} */
+    /** Parses a put such as {@code a=1 lease=5 prev ignore_value ignore_lease}. */
     static PutRequest put(String text) {
         PutRequest.Builder put = PutRequest.newBuilder();
         String[] words = text.split(" ", -1);
@@ -88,7 +88,7 @@ final class Txns {
         return put.build();
     }
 
-    /** {@code [a,c) prev} */
+    /** Parses a delete such as {@code [a,c) prev}. */
     static DeleteRangeRequest delete(String text) {
         String[] words = text.split(" ", -1);
         return DeleteRangeRequest.newBuilder()
@@ -98,7 +98,7 @@ final class Txns {
                 .build();
     }
 
-    /** {@code >=a rev=3 limit=2 count keys serializable} */
+    /** Parses a range such as {@code >=a rev=3 limit=2 count keys serializable}. */
     static RangeRequest get(String text) {
         String[] words = text.split(" ", -1);
         RangeRequest.Builder range =

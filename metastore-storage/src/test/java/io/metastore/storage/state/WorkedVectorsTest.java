@@ -79,7 +79,7 @@ class WorkedVectorsTest {
     }
 
     @Test
-    void aKeyPutWithoutItsLeaseSurvivesIt() {
+    void keyOverwrittenWithoutALeaseSurvivesRevocation() {
         machine.applied(Commands.grant(7, 60));
         machine.put("d lease=7");
         long revision = machine.put("d").getHeader().getRevision();

@@ -20,7 +20,7 @@ class CatchUpByKeyTest {
                 for (int other = 0; other < 500; other++) {
                     hub.write("put z " + other);
                 }
-                // Large enough for several slices.
+                // The values are large enough that catching up takes several steps.
                 hub.write("put b " + i + ", put a " + "v".repeat(20_000));
                 revisions.add(hub.store.currentRevision());
             }

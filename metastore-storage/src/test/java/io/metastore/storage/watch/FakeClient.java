@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** A client that reads as many responses as it is allowed to, and keeps them decoded. */
+/** A watch client that reads only as many responses as the test allows, and records them. */
 final class FakeClient implements WatchSubscriber {
     private final Executor lane;
     private final List<WatchResponse> written = new ArrayList<>();
@@ -47,7 +47,7 @@ final class FakeClient implements WatchSubscriber {
         return this;
     }
 
-    /** Accepts this many more responses, which arrive when the lane next runs. */
+    /** Accepts this many more responses, which arrive when the stream's executor next runs. */
     void reads(long responses) {
         mayRead = responses;
         lane.execute(stream::drain);

@@ -35,7 +35,7 @@ final class HubFixture {
         settle();
     }
 
-    /** Publishes several transactions as one batch, without running the lanes. */
+    /** Publishes several transactions as one batch, without running the executors that deliver events. */
     void writeBatch(String... transactions) {
         List<Change> changes = new ArrayList<>();
         for (String operations : transactions) {

@@ -123,7 +123,7 @@ final class RandomHub {
         });
     }
 
-    /** Publishing and notifying the hub are separate steps, so lanes may run between them. */
+    /** Publishing and notifying the hub are separate steps, so delivery tasks may run between them. */
     private void writeBatch() {
         List<Change> changes = new ArrayList<>();
         int size = random.nextInt(10) == 0 ? 30 : 1 + random.nextInt(3);

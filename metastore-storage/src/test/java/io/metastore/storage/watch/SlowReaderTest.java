@@ -114,7 +114,7 @@ class SlowReaderTest {
     }
 
     @Test
-    void noMorePreviousValuesAreReadThanAReaderTakes() {
+    void previousValuesAreReadOnlyAsTheClientConsumesEvents() {
         FakeClient slow = store.client().stopsReading();
         String[] deletions = new String[100];
         for (int i = 0; i < deletions.length; i++) {
@@ -132,7 +132,7 @@ class SlowReaderTest {
     }
 
     @Test
-    void compactionOvertakesAReaderThatStopped() {
+    void compactionCancelsAStalledWatch() {
         FakeClient slow = store.client().stopsReading();
         slow.create(everything());
         for (int i = 0; i < 2000; i++) {
@@ -148,12 +148,12 @@ class SlowReaderTest {
     }
 
     @Test
-    void aLaneThatIsStuckDoesNotFillTheHeap() {
+    void stalledDeliveryThreadDoesNotFillTheHeap() {
         FakeClient client = store.client();
         client.create(everything());
         store.settle();
         for (int i = 0; i < 5000; i++) {
-            store.writeBatch("put a " + "v".repeat(1000)); // 5 MB for a 1 MB inbox while the lane is stalled
+            store.writeBatch("put a " + "v".repeat(1000)); // 5 MB for a 1 MB queue while delivery is stalled
         }
         store.settle();
 

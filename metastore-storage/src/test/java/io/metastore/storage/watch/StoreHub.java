@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 
-/** A hub over a real store; the test is the apply thread. */
+/** A watch hub on a real store. The test thread applies the writes. */
 final class StoreHub implements AutoCloseable {
     final MvccStore store;
     final List<Throwable> fatal = new CopyOnWriteArrayList<>();
@@ -53,7 +53,7 @@ final class StoreHub implements AutoCloseable {
         return writer.commit();
     }
 
-    /** Compacts and erases. */
+    /** Compacts, and runs the physical compaction. */
     void compact(long revision) {
         WriteTxn writer = store.writer();
         writer.begin();

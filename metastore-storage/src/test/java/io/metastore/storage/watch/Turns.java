@@ -17,7 +17,7 @@ final class Turns {
         return queue::add;
     }
 
-    /** One task of a random executor; false if none has any. */
+    /** Runs one task of a random executor. Returns false if no task is queued. */
     boolean runOne(Random random) {
         List<Queue<Runnable>> busy =
                 queues.stream().filter(queue -> !queue.isEmpty()).toList();

@@ -23,7 +23,7 @@ class WatchEventTest {
         assertThat(large.encoded(true, history)).hasSizeGreaterThan(100_000).isSameAs(waiting);
     }
 
-    /** Otherwise a lane's last thousand delete events could fill the heap. */
+    /** Otherwise the thousand recent events that each delivery thread caches could fill the heap. */
     @Test
     void largePreviousValueIsReleasedAfterDelivery() {
         WatchEvent large = deletionOf("v".repeat(100_000));

@@ -16,8 +16,8 @@ import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * The apply thread and a lane share no lock. {@link WatchHubPropertyTest} interleaves their tasks; this test
- * interleaves the steps within a task. Public for Lincheck.
+ * The apply thread and a lane (a thread that delivers watch events) share no lock. {@link WatchHubPropertyTest}
+ * interleaves their tasks; this test interleaves the steps within a task. Public for Lincheck.
  */
 public class WatchHubInterleavingTest {
     private static final int ORDERS = 20;

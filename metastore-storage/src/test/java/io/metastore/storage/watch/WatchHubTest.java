@@ -31,7 +31,7 @@ class WatchHubTest {
     // ---- create
 
     @Test
-    void aWatchFromNowSeesWhatFollowsItsCreation() {
+    void watchWithoutStartRevisionReceivesOnlyLaterEvents() {
         store.write("put a 0");
         client.create(key("a"));
         store.write("put a 1");
@@ -92,7 +92,7 @@ class WatchHubTest {
     }
 
     @Test
-    void aForbiddenRangeIsRefusedWithTheGuardsReason() {
+    void forbiddenRangeIsRejectedWithTheAccessCheckReason() {
         FakeClient guarded = new FakeClient(store.lane).connect(store.hub, range -> range.isSingleKey() ? null : "no");
         guarded.create(key("a"));
         guarded.create(everything());
@@ -102,7 +102,7 @@ class WatchHubTest {
     }
 
     @Test
-    void anEmptyKeyWithAnOpenEndIsEverything() {
+    void emptyKeyWithAnOpenEndWatchesAllKeys() {
         client.create(range("", "\0"));
         store.write("put a 1");
 
@@ -200,7 +200,7 @@ class WatchHubTest {
     }
 
     @Test
-    void filtersDropTheirKind() {
+    void filtersDropPutOrDeleteEvents() {
         client.create(everything().addFilters(FilterType.NOPUT));
         client.create(everything().addFilters(FilterType.NODELETE));
         client.create(everything().addFilters(FilterType.NODELETE).addFilters(FilterType.NOPUT));
@@ -532,7 +532,7 @@ class WatchHubTest {
     }
 
     @Test
-    void manualProgressWaitsForABatchThatReadersSeeAlready() {
+    void manualProgressWaitsForTheEventsOfAReadableRevision() {
         client.create(key("a"));
         store.settle();
         var changes = store.history.write("put a 1");
@@ -604,7 +604,7 @@ class WatchHubTest {
         client.stream().progressTick();
         store.install("put a 1");
         store.history.write("put a 2");
-        store.history.publish(3); // the lane has not been notified
+        store.history.publish(3); // the hub has not been notified
         store.settle();
         client.reads(Long.MAX_VALUE);
 
@@ -650,7 +650,7 @@ class WatchHubTest {
         store.install(writes);
         store.settle();
 
-        // Each range counts 1 MB, and some also hold a copy.
+        // Each watched range is charged 1 MB, and some also hold a copy of the events.
         assertThat(store.hub.pendingBytes()).isBetween(40_000_000L, 60_000_000L);
     }
 

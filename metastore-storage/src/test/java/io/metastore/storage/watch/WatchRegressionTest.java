@@ -81,7 +81,7 @@ class WatchRegressionTest {
 
     @Test
     @DisplayName("etcd#17529: a stream that is starved loses nothing")
-    void aStarvedStreamLosesNothing() {
+    void slowlyReadStreamLosesNoEvents() {
         client.stopsReading();
         for (int i = 0; i < 20; i++) {
             client.create(key("a"));

@@ -16,7 +16,7 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** The bytes are those that protobuf would write. */
+/** Checks that the custom encoding of watch responses matches protobuf's. */
 class WatchReplyTest {
     /** An arbitrary size for the header field. */
     private static final int HEADER_BYTES = 30;

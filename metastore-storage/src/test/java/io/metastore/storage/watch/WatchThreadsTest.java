@@ -19,8 +19,8 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Uses real threads: an apply thread at full speed, two lanes, the catch-up thread, and clients that connect, stall and
- * continue.
+ * Uses real threads: an apply thread at full speed, two delivery threads, the catch-up thread, and clients that
+ * connect, stall and continue.
  */
 @Timeout(120)
 class WatchThreadsTest {

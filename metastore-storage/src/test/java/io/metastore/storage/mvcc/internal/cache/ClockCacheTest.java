@@ -20,7 +20,7 @@ class ClockCacheTest {
     }
 
     @Test
-    void newWorkingSetMovesInOnItsSecondPass() {
+    void newWorkingSetIsCachedOnItsSecondPass() {
         hits(1, CAPACITY);
         assertThat(hits(1000, CAPACITY)).isZero();
         assertThat(hits(1000, CAPACITY)).isZero();

@@ -37,7 +37,7 @@ class RecordCacheTest {
     Path directory;
 
     @Test
-    void aReaderMayNotBringBackAnOlderVersion() {
+    void readerCannotCacheAStaleVersion() {
         Key key = Key.of("a");
         int stamp = cache.stamp(key);
         cache.written(head("a", 3));
@@ -127,7 +127,7 @@ class RecordCacheTest {
     }
 
     @Test
-    void aBoundOfZeroKeepsNothing() {
+    void zeroCapacityCachesNothing() {
         try (RecordCache none = new RecordCache(0, SPILL_BYTES, directory, history)) {
             none.offer(Key.of("b"), stored("b", 2), none.stamp(Key.of("b")));
             none.written(head("b", 3, "value"));

@@ -26,6 +26,7 @@ final class LogRecovery {
 
     /** Fits the CPU cache, because every byte is checksummed twice. */
     private static final int WINDOW_BYTES = 256 << 10;
+
     private static final int ZERO_BYTES = 4 << 10;
 
     private final Path dir;
@@ -69,7 +70,7 @@ final class LogRecovery {
         int length = (int) (segment.end - lastFrame);
         int offset = window.load(segment, lastFrame, length, segment.end);
         Frame read = decode(segment, lastFrame);
-        if (read == null || !payloadIsWhole(segment, lastFrame, read)) {
+        if (read == null || !isPayloadValid(segment, lastFrame, read)) {
             throw new IOException(String.format(
                     Locale.ROOT,
                     "the last frame of the raft log has changed since the start began: %s at offset %d",
@@ -170,8 +171,8 @@ final class LogRecovery {
         long position = Segment.HEADER_BYTES;
         while (position + Frame.HEADER_BYTES <= segment.size) {
             Frame frame = decode(segment, position);
-            if (frame == null || !payloadIsWhole(segment, position, frame)) {
-                requireNothingBehind(segment, position);
+            if (frame == null || !isPayloadValid(segment, position, frame)) {
+                requireNoLaterFrame(segment, position);
                 return false;
             }
             apply(segment, position, frame, oldest);
@@ -186,7 +187,7 @@ final class LogRecovery {
         return false;
     }
 
-    private boolean payloadIsWhole(Segment segment, long position, Frame frame) throws IOException {
+    private boolean isPayloadValid(Segment segment, long position, Frame frame) throws IOException {
         if (frame.size() > segment.size - position) {
             return false;
         }
@@ -194,7 +195,7 @@ final class LogRecovery {
         return Frame.crc(window.buffer(), offset + Frame.HEADER_BYTES, frame.payloadBytes()) == frame.payloadCrc();
     }
 
-    private void requireNothingBehind(Segment segment, long bad) throws IOException {
+    private void requireNoLaterFrame(Segment segment, long bad) throws IOException {
         long position = bad + Frame.ALIGNMENT;
         while (position + Frame.HEADER_BYTES <= segment.size) {
             int offset = window.load(segment, position, Frame.HEADER_BYTES, segment.size);

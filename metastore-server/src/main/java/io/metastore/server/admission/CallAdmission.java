@@ -1,6 +1,5 @@
 package io.metastore.server.admission;
 
-import java.util.concurrent.TimeUnit;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.server.memory.MemoryUse;
@@ -28,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -90,7 +90,11 @@ public final class Check {
         var one = kv.get(key("k3")).sync().getKvs(0);
         same(one.getValue(), bs("v3"));
         same(one.getVersion(), 1L);
-        var page = kv.get(ROOT).asPrefix().sorted(SortTarget.KEY, SortOrder.DESCEND).limit(2).sync();
+        var page = kv.get(ROOT)
+                .asPrefix()
+                .sorted(SortTarget.KEY, SortOrder.DESCEND)
+                .limit(2)
+                .sync();
         same(page.getCount(), 10L);
         same(page.getMore(), true);
         same(page.getKvs(0).getKey(), key("k9"));
@@ -100,29 +104,48 @@ public final class Check {
         same(kv.delete(key("k1")).prevKv().sync().getPrevKvs(0).getValue(), bs("v1"));
         same(kv.delete(ROOT).asPrefix().sync().getDeleted(), 9L);
         refused(Status.Code.OUT_OF_RANGE, () -> kv.get(ROOT).revision(1L << 60).sync());
-        refused(Status.Code.INVALID_ARGUMENT, () -> kv.put(ByteString.EMPTY, ROOT).sync());
+        refused(Status.Code.INVALID_ARGUMENT, () -> kv.put(ByteString.EMPTY, ROOT)
+                .sync());
     }
 
     private static void txn() {
-        var first = kv.txnIf().notExists(key("t")).then()
+        var first = kv.txnIf()
+                .notExists(key("t"))
+                .then()
                 .put(kv.put(key("t"), bs("a")).asRequest())
                 .get(kv.get(key("t")).asRequest())
-                .elseDo().noop().sync();
+                .elseDo()
+                .noop()
+                .sync();
         same(first.getSucceeded(), true);
         same(first.getResponses(1).getResponseRange().getKvs(0).getValue(), bs("a"));
-        var second = kv.txnIf().cmpEqual(key("t")).value(bs("b")).and().cmpGreater(ROOT).allWithPrefix().version(0).then()
+        var second = kv.txnIf()
+                .cmpEqual(key("t"))
+                .value(bs("b"))
+                .and()
+                .cmpGreater(ROOT)
+                .allWithPrefix()
+                .version(0)
+                .then()
                 .noop()
                 .elseDo()
                 .subTxn(kv.batch().delete(kv.delete(key("t")).asRequest()).asRequest())
                 .sync();
         same(second.getSucceeded(), false);
-        same(second.getResponses(0).getResponseTxn().getResponses(0).getResponseDeleteRange().getDeleted(), 1L);
+        same(
+                second.getResponses(0)
+                        .getResponseTxn()
+                        .getResponses(0)
+                        .getResponseDeleteRange()
+                        .getDeleted(),
+                1L);
     }
 
     private static void watch() throws Exception {
         List<Event> seen = new ArrayList<>();
         long first = kv.put(key("w"), bs("0")).sync().getHeader().getRevision();
-        try (WatchIterator events = kv.watch(ROOT).asPrefix().prevKv().startRevision(first).start()) {
+        try (WatchIterator events =
+                kv.watch(ROOT).asPrefix().prevKv().startRevision(first).start()) {
             for (int i = 1; i < 200; i++) {
                 kv.put(key("w"), bs("" + i)).sync();
             }
@@ -215,7 +238,9 @@ public final class Check {
     }
 
     private static void leaderElection(URI endpoint) throws Exception {
-        var others = EtcdClient.forEndpoint(endpoint.getHost(), endpoint.getPort()).withPlainText().build();
+        var others = EtcdClient.forEndpoint(endpoint.getHost(), endpoint.getPort())
+                .withPlainText()
+                .build();
         try (EtcdLeaderElection first = new EtcdLeaderElection(etcd, key("election/"), "one");
                 EtcdLeaderElection second = new EtcdLeaderElection(others, key("election/"), "two")) {
             first.start();

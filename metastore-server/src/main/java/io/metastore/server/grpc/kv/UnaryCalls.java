@@ -221,7 +221,7 @@ public final class UnaryCalls {
                 counters.handled(status.getCode().value(), start);
                 call.close(status, new Metadata());
                 shared.slow.ended(since, this, -1);
-                tellEnd(shared.audit, record, credentials(), status);
+                auditEnd(shared.audit, record, credentials(), status);
             }
         }
 
@@ -249,7 +249,7 @@ public final class UnaryCalls {
     /**
      * Audits a rejected call, whose caller may not have been identified yet.
      */
-    private static void tellEnd(
+    private static void auditEnd(
             @Nullable Auditor audit, @Nullable AuditRecord record, Credentials credentials, Status status) {
         if (audit != null && record != null) {
             if (!record.hasUser()) {
@@ -345,7 +345,7 @@ public final class UnaryCalls {
         public void onCancel() {
             if (!refused && (answer == null || !answer.closed)) {
                 counters.handled(Status.Code.CANCELLED.value(), start);
-                tellEnd(audit, record, Credentials.of(call, headers), Status.CANCELLED);
+                auditEnd(audit, record, Credentials.of(call, headers), Status.CANCELLED);
             }
             end();
         }
@@ -360,7 +360,7 @@ public final class UnaryCalls {
             refused = true;
             counters.handled(status.getCode().value(), start);
             call.close(status, new Metadata());
-            tellEnd(audit, record, Credentials.of(call, headers), status);
+            auditEnd(audit, record, Credentials.of(call, headers), status);
         }
     }
 }

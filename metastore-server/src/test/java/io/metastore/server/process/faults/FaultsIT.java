@@ -37,8 +37,7 @@ class FaultsIT {
     private static final FaultSeries SERIES = new FaultSeries("faults", SNAPSHOT_COUNT);
 
     @Test
-    void historyIsConsistentUnderAllFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
-            throws Exception {
+    void historyIsConsistentUnderAllFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
         ProcFs.assumeMounted();
         Set<FaultKind> kinds = Means.possible(directory);
         kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS, FaultRound.LEARNERS));

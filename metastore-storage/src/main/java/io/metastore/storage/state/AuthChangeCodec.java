@@ -109,6 +109,7 @@ final class AuthChangeCodec {
                     LEASE_CHECKPOINT,
                     REVOKE_EXPIRED,
                     ALARM,
+                    STANDBY,
                     PUBLISH_MEMBER,
                     FOUND_CLUSTER,
                     ADD_MEMBER,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.util.ByteBufferCollector;
+import com.alipay.sofa.jraft.util.Utils;
 import com.google.protobuf.GeneratedMessage;
 import java.io.File;
 import java.net.URL;
@@ -29,6 +30,18 @@ class JraftGlobalsTest {
                     collector.getMethod("allocateByRecyclers", int.class).invoke(null, 1 << 20);
 
             assertThat(collector.getMethod("recycle").invoke(buffer)).isEqualTo(false);
+        }
+    }
+
+    @Test
+    void snapshotReadBufferGrowsInLargeSteps() throws Exception {
+        try (URLClassLoader loader = freshLoader()) {
+            Class.forName(JraftGlobals.class.getName(), true, loader);
+
+            assertThat(loader.loadClass(Utils.class.getName())
+                            .getField("RAFT_DATA_BUF_SIZE")
+                            .getInt(null))
+                    .isEqualTo(256 << 10);
         }
     }
 

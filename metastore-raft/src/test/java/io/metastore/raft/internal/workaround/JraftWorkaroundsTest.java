@@ -8,7 +8,6 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.Replicator;
-import com.alipay.sofa.jraft.util.Utils;
 import io.metastore.raft.CommittedEntry;
 import io.metastore.raft.CounterMachine;
 import io.metastore.raft.LocalGroup;
@@ -50,13 +49,6 @@ class JraftWorkaroundsTest {
                         .getPath())
                 .as("review docs/internals/dependency-workarounds.md before changing this version")
                 .endsWith("/jraft-core-1.4.1.jar");
-    }
-
-    @Test
-    void snapshotReadBufferGrowsInLargeSteps() {
-        JraftGlobals.initialize();
-
-        assertThat(Utils.RAFT_DATA_BUF_SIZE).isEqualTo(256 << 10);
     }
 
     @Test

@@ -26,7 +26,7 @@ final class LeaseBacklog {
         this.appliedIndex = appliedIndex;
     }
 
-    /** May read the disk. Also true if this member does not know the commit index. */
+    /** Whether an unapplied entry changes the lease, or the commit index is unknown. May read the disk. */
     synchronized boolean mayChange(long lease) {
         long applied = appliedIndex.getAsLong();
         if (applied >= scannedIndex) {

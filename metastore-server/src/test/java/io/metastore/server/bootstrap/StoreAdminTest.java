@@ -86,7 +86,7 @@ class StoreAdminTest {
         }
     }
 
-    /** A missing directory has no usable space. */
+    /** Simulates a full disk while {@code diskFull} is set: the engine reports a missing directory, with no space. */
     private KvEngine onDisk(KvEngine engine) {
         return (KvEngine) Proxy.newProxyInstance(
                 getClass().getClassLoader(),

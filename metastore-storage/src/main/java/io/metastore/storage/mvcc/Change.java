@@ -8,7 +8,7 @@ import io.metastore.storage.mvcc.internal.record.KeyValues;
  * It is shared and must not be modified. {@code supersedes} is the key's previous record, or {@link
  * Revision#NONE} if none is known.
  */
-@SuppressWarnings("ArrayRecordComponent") // identity comparison is enough for bytes in transit
+@SuppressWarnings("ArrayRecordComponent") // equals may compare keyValue by identity
 public record Change(Revision revision, boolean tombstone, Key key, byte[] keyValue, Revision supersedes) {
 
     /**

@@ -322,7 +322,8 @@ public final class Compactor implements AutoCloseable {
         finished = Meta.FINISHED_COMPACTION.read(store.engine(), -1)[0];
         jobs.clear();
         if (scheduled > finished) {
-            // An interrupted job keeps its target revision, because the next job starts with the tombstones there.
+            // Resume an interrupted job with its original target revision. It leaves the tombstones at that revision,
+            // so a later compaction must start there, as a separate job.
             long[] erasing = Meta.ERASING.read(store.engine(), 0, 0, scheduled);
             long begun = erasing.length < 3 ? scheduled : erasing[2];
             // Skip the hash, because records may have been erased before the restart.

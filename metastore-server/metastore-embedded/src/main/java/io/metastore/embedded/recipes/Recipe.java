@@ -49,8 +49,9 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     /**
-     * Completes when the recipe has first registered or loaded its keys, or for a latch has reached the cluster. Until then a
-     * wrong password, a missing permission or an invalid request fails this future and stops the recipe.
+     * Completes when the recipe first succeeds: a {@link Registration} has put its key, a {@link LeaderLatch} has
+     * reached the cluster, or another recipe has loaded its keys. Until then a wrong password, a missing permission or
+     * an invalid request fails this future and stops the recipe.
      */
     public final CompletableFuture<Void> whenReady() {
         // A dependent stage must not block the recipe's thread.

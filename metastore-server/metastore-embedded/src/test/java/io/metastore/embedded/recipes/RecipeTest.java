@@ -63,7 +63,7 @@ class RecipeTest {
     }
 
     @Test
-    void registrationReturnsWithoutWaitingForItsTtl(TestCluster cluster, MetaStoreClient client) throws Exception {
+    void registrationRecreatesADeletedOrExpiredKey(TestCluster cluster, MetaStoreClient client) throws Exception {
         try (Registration registration = Registration.start(client, "me", "address", TTL)) {
             registration.whenReady().get();
             assertThat(registration.isRegistered()).isTrue();

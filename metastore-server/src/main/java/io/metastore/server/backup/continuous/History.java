@@ -60,7 +60,7 @@ final class History {
         return parts;
     }
 
-    /** The last revision of the span that belongs to this history. */
+    /** Returns the last revision that this history shares with the span, a gapless run of backed-up entries. */
     long lastRevisionOf(Span span) {
         return parts.stream()
                 .filter(part -> part.timeline().spans().contains(span))
@@ -69,7 +69,7 @@ final class History {
                 .orElseThrow();
     }
 
-    /** The cluster that wrote the span, and the current one if it descends from that. */
+    /** Returns the cluster IDs of the span's writer and, if only one timeline is selected, of that timeline. */
     Set<Long> clusterIdsWith(Span span) {
         long writer = span.log().clusterId();
         return Set.copyOf(List.of(writer, tips.size() == 1 ? tips.get(0).clusterId() : writer));

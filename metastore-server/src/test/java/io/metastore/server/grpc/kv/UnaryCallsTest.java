@@ -123,7 +123,7 @@ class UnaryCallsTest {
         assertThat(call.ends).containsExactly(Status.CANCELLED);
     }
 
-    /** Clients retry a write on another member for only one of the two errors. */
+    /** etcd's client retries a write on another member after the learner error, but not after "no leader". */
     @Test
     void learnerWithoutALeaderReturnsTheLearnerError() {
         Metadata needsLeader = new Metadata();

@@ -71,10 +71,11 @@ final class LeaseSync {
         });
     }
 
-    void copy(EtcdSnapshotReader snapshot) throws IOException {
+    void copy(EtcdSnapshotReader snapshot, boolean firstSeed) throws IOException {
         LongAdder count = new LongAdder();
         snapshot.leases(lease -> count.increment());
         space.requireLeases(count.sum());
+        removeRevoked(snapshot, firstSeed);
 
         SourceLeases.Builder step = SourceLeases.newBuilder();
         snapshot.leases(lease -> {
@@ -84,6 +85,29 @@ final class LeaseSync {
             }
         });
         commit(step);
+    }
+
+    /**
+     * Removes the leases that the snapshot lacks. After the first seed, those with keys stay, so that the keys still expire
+     * after a forced promotion.
+     */
+    void removeRevoked(EtcdSnapshotReader snapshot, boolean firstSeed) {
+        Set<Long> absent = localIds();
+        try {
+            snapshot.leases(lease -> absent.remove(lease.id()));
+        } catch (IOException unreadable) {
+            throw StandbyException.of(unreadable);
+        }
+        for (List<Long> ids : Lists.partition(List.copyOf(absent), LEASES_PER_STEP)) {
+            commit(SourceLeases.newBuilder()
+                    .addAllAbsent(ids)
+                    .setListedAfter(Long.MAX_VALUE)
+                    .setListedBefore(firstSeed ? 0 : Long.MAX_VALUE));
+        }
+    }
+
+    private Set<Long> localIds() {
+        return local.all().stream().map(Lease::id).collect(Collectors.toCollection(HashSet::new));
     }
 
     /** Adds new leases and removes revoked ones. */
@@ -101,7 +125,7 @@ final class LeaseSync {
     }
 
     private void reconcile(Source source) {
-        Set<Long> absent = local.all().stream().map(Lease::id).collect(Collectors.toCollection(HashSet::new));
+        Set<Long> absent = localIds();
         ResponseHeader before = source.current();
         LeaseLeasesResponse listed =
                 source.call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());

@@ -55,9 +55,12 @@ final class LocalSpace {
         if (heap.level(COPIES * bytes) >= 1) {
             return Optional.of("the source's data does not fit the in-memory engine: raise --memory-budget");
         }
-        // Revoked leases stay until their keys are deleted, so a seed holds the old and the new ones.
-        return leaseShortage(leases.size() / 2)
-                .or(() -> bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty());
+        return excessLeases().or(() -> bytes > StepLog.STEP_BYTES ? diskShortage(COPIES * bytes) : Optional.empty());
+    }
+
+    /** Allows twice the limit: revoked leases stay until their keys are deleted, so a seed holds old and new ones. */
+    Optional<String> excessLeases() {
+        return leaseShortage(leases.size() / 2);
     }
 
     /** Throws unless every member's heap has space for this many leases. */

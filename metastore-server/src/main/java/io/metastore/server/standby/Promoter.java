@@ -5,13 +5,13 @@ import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.standby.PromoteRequest;
 import io.metastore.api.standby.PromoteResponse;
-import io.metastore.internal.remote.CallException;
 import io.metastore.server.replication.Replica;
 import io.metastore.storage.state.Command;
 import io.metastore.storage.state.StateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,20 +19,21 @@ import org.slf4j.LoggerFactory;
 /** Runs promotions on the leader and reports their results. Use it from one thread. */
 final class Promoter {
     private static final Logger LOG = LoggerFactory.getLogger(Promoter.class);
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_LISTED_LEASES = 100;
+    private static final String NO_SOURCE = "the leader runs without --standby-of";
 
     private final Replica replica;
     private final StateMachine state;
 
     private final Lag lag;
     private final String undo;
+    private final @Nullable SourceProbe probe;
 
     /** @param source the source's endpoints; empty if this member does not know them */
-    Promoter(Replica replica, Lag lag, String source) {
+    Promoter(Replica replica, Lag lag, String source, @Nullable SourceProbe probe) {
         this.replica = replica;
         this.state = replica.state();
-
+        this.probe = probe;
         this.lag = lag;
         this.undo = "etcdctl --endpoints=" + (source.isEmpty() ? "<source>" : source) + " alarm disarm";
     }
@@ -44,7 +45,7 @@ final class Promoter {
             scope.await(replica.raft().reads().catchUp());
             StandbyState before = state.standby();
             if (before.getPromotedRevision() > 0) {
-                return report().setAlreadyPromoted(true).build();
+                return repeat(scope).setAlreadyPromoted(true).build();
             }
             scope.check();
             if (!before.getActive()) {
@@ -54,8 +55,8 @@ final class Promoter {
                 throw new StandbyException("the standby has no complete copy of its source yet");
             }
             PromoteResponse details =
-                    request.getForceBump() == 0 ? switchOver(request, timeout, loop) : force(request, scope, loop);
-            PromoteResponse response = report().mergeFrom(details).build();
+                    request.getForceBump() == 0 ? switchOver(request, timeout, loop) : force(request, scope);
+            PromoteResponse response = reportWithAdvice().mergeFrom(details).build();
             LOG.info(
                     "promoted standby revision={} fenced={} forced={}",
                     response.getRevision(),
@@ -75,22 +76,20 @@ final class Promoter {
                     "the standby has stopped following (" + stopReason + "); only --force can promote it");
         }
         if (loop == null) {
-            throw new StandbyException(
-                    "the leader runs without --standby-of; restart it with that flag, or use --force");
+            throw new StandbyException(NO_SOURCE + "; restart it with that flag, or use --force");
         }
         return new Switchover(replica, loop, new Fence(state.standby().getId()), request.getFence(), undo).run(timeout);
     }
 
-    private PromoteResponse force(PromoteRequest request, Scope scope, @Nullable SessionLoop loop) {
+    private PromoteResponse force(PromoteRequest request, Scope scope) {
         if (request.getFence()) {
             throw new StandbyException("a forced promotion cannot fence the source");
         }
         PromoteResponse.Builder details = PromoteResponse.newBuilder();
-        if (!request.getIgnoreSource()
-                && loop != null
-                && loop.following().filter(Promoter::responds).isPresent()) {
-            throw new StandbyException(
-                    "the source is running: use --fence, or add --ignore-source to get two writable clusters");
+        if (probe == null) {
+            details.addNotes("The source could not be checked (" + NO_SOURCE + ").");
+        } else if (!request.getIgnoreSource()) {
+            requireLost(probe, scope);
         }
         StandbyStep step = StandbyStep.newBuilder()
                 .setForcePromotion(request.getForceBump())
@@ -120,15 +119,61 @@ final class Promoter {
         return details.build();
     }
 
-    private static boolean responds(Session session) {
+    private void requireLost(SourceProbe source, Scope scope) {
+        String override = ", or add --ignore-source to get two writable clusters";
         try {
-            session.source
-                    .in(session.source.scope().within(PROBE_TIMEOUT, "probing"))
-                    .current();
-            return true;
-        } catch (CallException | StandbyException lost) {
-            return false;
+            source.query(state.standby().getSourceClusterId(), scope, Source::current);
+        } catch (StandbyException failure) {
+            scope.check(); // a probe that was cut short proves nothing
+            if (failure.isAccessDenied() || failure.isMisconfigured()) {
+                throw new StandbyException("the source " + (failure.isAccessDenied() ? "is" : "may be") + " running ("
+                        + failure.reason() + "): correct the credentials" + override);
+            }
+            return;
         }
+        throw new StandbyException("the source is running: "
+                + (state.standby().getStopReason().isEmpty() ? "use --fence" : "stop it") + override);
+    }
+
+    /** Reports an earlier promotion. The operator may have returned to the source since then. */
+    private PromoteResponse.Builder repeat(Scope scope) {
+        StandbyState promoted = state.standby();
+        if (promoted.getPromotionBump() > 0) {
+            return reportWithAdvice();
+        }
+        if (probe == null) {
+            return reportUnchecked(NO_SOURCE);
+        }
+        Optional<String> change;
+        try {
+            change = probe.query(promoted.getSourceClusterId(), scope, source -> changeSince(promoted, source));
+        } catch (StandbyException failure) {
+            return reportUnchecked(failure.reason());
+        }
+        if (change.isPresent()) {
+            throw new StandbyException("this cluster was promoted at revision " + promoted.getPromotedRevision()
+                    + " and no longer follows, but " + change.get()
+                    + ". If clients still use the source, do not move them here: create a new standby");
+        }
+        return reportWithAdvice();
+    }
+
+    private static Optional<String> changeSince(StandbyState promoted, Source source) {
+        long revision = source.current().getRevision();
+        if (revision != promoted.getPromotedRevision()) {
+            return Optional.of("the source is now at revision " + revision);
+        }
+        if (!promoted.getFenced()) {
+            return Optional.empty();
+        }
+        Fence fence = new Fence(promoted.getId());
+        fence.inspect(source);
+        return fence.mayBeRaised() ? Optional.empty() : Optional.of("the fence on the source was lifted");
+    }
+
+    private PromoteResponse.Builder reportUnchecked(String reason) {
+        return report().addNotes("The source could not be checked (" + reason
+                + "). Any writes to it since the promotion are missing here.");
     }
 
     private PromoteResponse.Builder report() {
@@ -151,6 +196,12 @@ final class Promoter {
         if (now.getMismatchRevision() != 0) {
             response.addNotes("The data differed from the source's at revision " + now.getMismatchRevision() + ".");
         }
+        return response;
+    }
+
+    private PromoteResponse.Builder reportWithAdvice() {
+        StandbyState now = state.standby();
+        PromoteResponse.Builder response = report();
         if (now.getFenced()
                 && now.getVerifiedRevision() < now.getPromotedRevision()
                 && now.getMismatchRevision() == 0) {

@@ -54,6 +54,7 @@ final class Session {
     private volatile boolean seeding;
     private volatile boolean following;
     private volatile boolean promoting;
+    private volatile boolean awaitsFirstAuthCheck;
 
     Session(
             StateMachine state,
@@ -126,10 +127,10 @@ final class Session {
                 throw StandbyException.diverged("it is at revision " + remote + ", and the standby at " + local);
             }
             lag.observe(remote);
-            RecordWriter writer = new RecordWriter(log, this::awaitAdmission);
             if (seeds) {
-                seed(writer);
+                seed();
             }
+            RecordWriter writer = new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> {}));
             new EventCopier(state.store(), source, writer, lag, leases, this::startTasks).run(seeds);
         } catch (StandbyException failure) {
             if (failure.kind() == StandbyException.Kind.DIVERGED) {
@@ -139,15 +140,19 @@ final class Session {
         }
     }
 
-    private void seed(RecordWriter writer) {
+    private void seed() {
         seeding = true;
         LOG.info("seeding standby from a snapshot revision={}", state.store().currentRevision());
         space.withSnapshot(source, snapshot -> {
+            boolean first = Standby.isIncomplete(state);
+            // Replayed history creates provisional leases, and the task that removes them starts only after the seed.
+            RecordWriter writer =
+                    new RecordWriter(log, bytes -> awaitAdmission(bytes, () -> leases.removeRevoked(snapshot, first)));
             Seed seed = new Seed(state, snapshot, writer, scope);
             seed.requireSameHistory();
             // Permissions must be in place before the keys that they protect.
             auth.copy(snapshot);
-            leases.copy(snapshot);
+            leases.copy(snapshot, first);
             seed.copyRecords();
         });
         log.commit(StandbyStep.newBuilder());
@@ -157,9 +162,13 @@ final class Session {
                 state.store().compactedRevision());
     }
 
-    private void awaitAdmission(long bytes) {
+    private void awaitAdmission(long bytes, Runnable freeLeases) {
+        scope.until(() -> !awaitsFirstAuthCheck || problems.containsKey(AUTH_TASK));
         for (Optional<String> reason = obstacle(bytes); reason.isPresent(); reason = obstacle(bytes)) {
             report(KEYS_TASK, reason.get());
+            if (space.excessLeases().isPresent()) {
+                freeLeases.run();
+            }
             scope.sleep(POLL_INTERVAL);
         }
         problems.remove(KEYS_TASK);
@@ -193,7 +202,11 @@ final class Session {
                 requireNoFence();
             }
         });
-        repeat(AUTH_TASK, Duration.ZERO, AUTH_INTERVAL, () -> auth.poll(source));
+        awaitsFirstAuthCheck = true;
+        repeat(AUTH_TASK, Duration.ZERO, AUTH_INTERVAL, () -> {
+            auth.poll(source);
+            awaitsFirstAuthCheck = false;
+        });
         repeat(
                 "verify",
                 unverified ? Duration.ZERO : Comparators.min(verifyInterval, FIRST_COMPARISON),

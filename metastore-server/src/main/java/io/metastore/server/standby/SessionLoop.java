@@ -51,7 +51,6 @@ final class SessionLoop implements AutoCloseable {
     private Duration pause = MIN_PAUSE;
     private long needsSnapshotInTerm;
     private Duration seedPause = MIN_PAUSE;
-    private boolean lastFollowed;
 
     SessionLoop(StandbyConfig config, Replica replica, Lag lag, LocalSpace space, ThreadFactory threads) {
         this.config = config;
@@ -126,7 +125,6 @@ final class SessionLoop implements AutoCloseable {
                 } else {
                     failure = null;
                     pause = MIN_PAUSE;
-                    lastFollowed = false;
                 }
                 lifetime.sleep(pause);
             }
@@ -173,8 +171,8 @@ final class SessionLoop implements AutoCloseable {
     }
 
     /**
-     * Protects the copy when the source enables auth and locks the standby out. An error has no cluster ID, so this is safe only
-     * right after following: another cluster at the address of a lost source must not lock the only copy.
+     * Protects the copy when the source enables auth and locks the standby out. An error has no cluster ID, so another
+     * cluster at the source's address has the same effect. If no root user was copied, {@link Standby#start} can undo it.
      */
     private void enableAuth(long term) {
         LOG.warn("enabling auth on the standby, because the source now requires credentials");
@@ -204,14 +202,14 @@ final class SessionLoop implements AutoCloseable {
             }
         });
         pause = Comparators.min(pause.multipliedBy(2), MAX_PAUSE);
-        boolean continues = lastFollowed;
-        lastFollowed = false;
         try {
             StepLog log = logOf(term, scope);
             Session started = new Session(state, connect(scope), log, lag, space, threads, config.verifyInterval());
             session = started;
             StandbyException ended = started.run(needsSnapshotInTerm == term);
-            if (continues && ended.isAccessDenied() && !state.auth().state().enabled()) {
+            if (state.standby().getSeeds() > 0
+                    && ended.isAccessDenied()
+                    && !state.auth().state().enabled()) {
                 enableAuth(term);
             }
             if (started.isSeeding() && ended.kind() != StandbyException.Kind.NEEDS_SNAPSHOT) {
@@ -220,7 +218,6 @@ final class SessionLoop implements AutoCloseable {
                 pause = seedPause;
             }
             if (started.hasFollowed()) {
-                lastFollowed = true;
                 seedPause = MIN_PAUSE;
                 needsSnapshotInTerm = 0;
                 pause = MIN_PAUSE;

@@ -73,7 +73,13 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
                 .orElse("");
         lag = new Lag(state.store()::currentRevision);
         space = new LocalSpace(state, config.dataDir(), heap, limits::maxLeases);
-        promoter = new Promoter(replica, lag, source);
+        promoter = new Promoter(
+                replica,
+                lag,
+                source,
+                config.standby()
+                        .map(flags -> new SourceProbe(flags, threads.sessions()))
+                        .orElse(null));
         reads = LeaderCall.register(replica, "StandbyRead", request -> catchUpAsLeader());
         statuses = LeaderCall.register(
                 replica,
@@ -103,6 +109,7 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (flags == null) {
             LOG.warn(
                     "this cluster is a read-only standby, and cannot follow its source while this member leads: set --standby-of, or run metastore standby promote");
+            unlock();
         } else if (state.standby().getPromotedRevision() > 0) {
             LOG.warn(
                     "ignoring --standby-of, because this cluster was promoted revision={}",
@@ -119,6 +126,22 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
             SessionLoop started = new SessionLoop(flags, replica, lag, space, threads.sessions());
             loop = started;
             started.start();
+        }
+    }
+
+    /** Without its source, a standby that enabled auth before it had copied a root user could never be promoted. */
+    private void unlock() throws InterruptedException {
+        if (!state.auth().state().lacksAdministrator()) {
+            return;
+        }
+        LOG.warn("disabling auth on the standby, because no user has the root role and --standby-of is not set");
+        try {
+            replica.proposer()
+                    .submit(new Command.Standby(
+                            StandbyStep.newBuilder().setUnlock(true).build()))
+                    .get();
+        } catch (ExecutionException failure) {
+            LOG.warn("cannot disable auth, restart this member to try again error={}", failure.getMessage());
         }
     }
 

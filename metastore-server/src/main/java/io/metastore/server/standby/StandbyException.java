@@ -53,6 +53,12 @@ final class StandbyException extends RuntimeException {
                         || call.error() == EtcdError.PERMISSION_DENIED);
     }
 
+    /** Whether TLS settings or credential files prevent a connection, even to a running source. */
+    boolean isMisconfigured() {
+        return getCause() instanceof IllegalArgumentException
+                || (getCause() instanceof CallException call && call.stage() == CallException.Stage.UNROUTABLE);
+    }
+
     Kind kind() {
         return kind;
     }

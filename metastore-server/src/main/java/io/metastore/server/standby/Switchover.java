@@ -167,7 +167,8 @@ final class Switchover {
         session.log.commit(StandbyStep.newBuilder()); // without a quorum, leave the source alone
         Source source = unlimited.in(unlimited.scope().within(MAX_PAUSE, "draining the source"));
         pauseStartNanos = System.nanoTime();
-        if (fences) {
+        // A deposed leader may still lift an earlier attempt's alarm, so never rely on that alone.
+        if (fences || fence.mayBeRaised()) {
             LOG.warn("fencing the source with alarm CORRUPT undo={}", undo);
             fence.raise(source);
         }

@@ -13,6 +13,7 @@ import io.metastore.storage.backup.Restore;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
+import io.metastore.storage.lease.Lease;
 import io.metastore.storage.mvcc.KeyRange;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.MvccStore;
@@ -153,8 +154,36 @@ class SeedTest {
         LeaseSync leases = new LeaseSync(standby.leases(), null, new LocalSpace(standby, directory, null, () -> 2));
 
         try (BoltFile file = snapshotOf(source)) {
-            assertThatThrownBy(() -> leases.copy(new EtcdSnapshotReader(file)))
+            assertThatThrownBy(() -> leases.copy(new EtcdSnapshotReader(file), true))
                     .hasMessageContaining("memory for 2 leases");
+        }
+    }
+
+    @Test
+    void failedSeedsDoNotAccumulateLeases() throws Exception {
+        copyOnlyLease(1, true);
+        apply(source, new Command.Put(Client.putOf("a", "1").setLease(1).build()));
+        seed(Integer.MAX_VALUE);
+
+        copyOnlyLease(2, false);
+        copyOnlyLease(3, false);
+        assertThat(standby.leases().all()).extracting(Lease::id).containsExactlyInAnyOrder(1L, 3L);
+
+        copyOnlyLease(4, true);
+        assertThat(standby.leases().all()).extracting(Lease::id).containsExactly(4L);
+    }
+
+    private void copyOnlyLease(long id, boolean firstSeed) throws IOException {
+        source.close();
+        source = open(new MemoryEngine());
+        apply(
+                source,
+                new Command.LeaseGrant(
+                        LeaseGrantRequest.newBuilder().setID(id).setTTL(5).build()));
+        StepLog log = attach(command -> true, new Scope(() -> {}));
+        try (BoltFile file = snapshotOf(source)) {
+            new LeaseSync(standby.leases(), log, new LocalSpace(standby, directory, null, () -> 1))
+                    .copy(new EtcdSnapshotReader(file), firstSeed);
         }
     }
 
@@ -202,8 +231,7 @@ class SeedTest {
         return steps.get() <= maxSteps;
     }
 
-    private void seed(Predicate<Command> commits) throws Exception {
-        Scope scope = new Scope(() -> {});
+    private StepLog attach(Predicate<Command> commits, Scope scope) {
         StepLog log = new StepLog(
                 standby,
                 command -> {
@@ -216,6 +244,12 @@ class SeedTest {
                 new Lag(() -> 0),
                 scope);
         log.commit(StandbyStep.newBuilder().setAttach(1));
+        return log;
+    }
+
+    private void seed(Predicate<Command> commits) throws Exception {
+        Scope scope = new Scope(() -> {});
+        StepLog log = attach(commits, scope);
         try (BoltFile file = snapshotOf(source)) {
             Seed seed = new Seed(standby, new EtcdSnapshotReader(file), new RecordWriter(log, bytes -> {}), scope);
             seed.requireSameHistory();

@@ -10,6 +10,8 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
+import io.metastore.api.rpc.AuthEnableRequest;
+import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -123,8 +125,9 @@ class StandbyTest {
         assertThat(theirs.alarms()).isEmpty();
     }
 
-    @Test
-    void aFailedPromotionLiftsOnlyItsOwnFenceAndAnInterruptedOneResumes() {
+    @ParameterizedTest
+    @ValueSource(strings = {"promote --fence", "promote"})
+    void aFailedPromotionLiftsOnlyItsOwnFenceAndAnInterruptedOneResumes(String repeated) {
         follow();
         standby.close();
         long earlierFence;
@@ -143,7 +146,9 @@ class StandbyTest {
 
         theirs.disarm();
         theirs.alarm(AlarmAction.ACTIVATE, AlarmType.CORRUPT, earlierFence);
-        assertThat(ours.command("promote", "--fence").text()).startsWith("Promoted at revision 2");
+        assertThat(ours.command(repeated.split(" ")).text()).startsWith("Promoted at revision 2");
+        theirs.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, earlierFence);
+        assertThatThrownBy(() -> theirs.put("b", "1")).hasMessage(EtcdError.CORRUPT.text());
     }
 
     @Test
@@ -281,16 +286,108 @@ class StandbyTest {
         Path password = Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), "wrong");
         follow();
         theirs.enableAuth();
-        RangeRequest anonymous = RangeRequest.newBuilder()
-                .setKey(Client.bytes("a"))
-                .setSerializable(true)
-                .build();
-
-        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct().range(anonymous))
-                .hasMessageContaining(EtcdError.USER_EMPTY.text()));
+        awaitAuthEnabled();
 
         Files.writeString(password, Client.PASSWORD + "\r\n");
         ours.awaitVerified(theirs.put("b", "1"));
+    }
+
+    @Test
+    void aRepeatedPromotionChecksTheSource() throws Exception {
+        follow();
+        assertThat(ours.command("promote", "--fence").exitCode()).isZero();
+        assertThat(ours.command("promote", "--fence").text()).contains("Already promoted", "Move all clients");
+
+        theirs.disarm();
+        assertPromotionFails("--fence", "the fence on the source was lifted");
+        theirs.put("b", "1");
+        standby.close();
+        standby.start();
+        assertPromotionFails("--fence", "the source is now at revision 3");
+
+        standby.close();
+        try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
+            other.start();
+            standby.following(other).start();
+            assertThat(ours.command("promote", "--fence").text())
+                    .contains("Already promoted", "could not be checked")
+                    .doesNotContain("Move all clients");
+        }
+    }
+
+    @Test
+    void aSourceThatRejectsTheCredentialsCountsAsRunning() throws Exception {
+        theirs.enableAuth();
+        follow();
+        standby.close();
+        Path password = Files.writeString(Path.of(standby.flags.get(Flag.STANDBY_PASSWORD_FILE)), "wrong");
+        standby.start();
+        assertPromotionFails("--force", "the source is running");
+        Files.delete(password);
+        assertPromotionFails("--force", "the source may be running");
+
+        Files.writeString(password, "wrong");
+        source.close();
+        assertThat(ours.command("promote", "--force").text()).startsWith("Promoted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void enablesAuthAfterADowntimeAndCanStillBePromoted(boolean copiedRoot) throws Exception {
+        standby.flags.remove(Flag.STANDBY_USER);
+        standby.flags.remove(Flag.STANDBY_PASSWORD_FILE);
+        if (copiedRoot) {
+            theirs.addUser("root", Client.PASSWORD, "root");
+        }
+        follow();
+        standby.close();
+        if (copiedRoot) {
+            theirs.call(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+        } else {
+            theirs.enableAuth();
+        }
+        standby.start();
+        awaitAuthEnabled();
+
+        source.close();
+        standby.close();
+        standby.flags.remove(Flag.STANDBY_OF);
+        standby.start();
+        if (copiedRoot) {
+            awaitAuthEnabled();
+        }
+        assertThat(ours.command("promote", "--force").text()).startsWith("Promoted");
+        assertThat(ours.keys(false)).containsExactly("a");
+    }
+
+    @Test
+    void copiesAuthChangesBeforeTheBacklog() throws Exception {
+        follow();
+        standby.close();
+        theirs.enableAuth();
+        theirs.put("a", "secret");
+        source.close();
+        standby.start();
+        BlockingQueue<WatchResponse> anonymous = watch();
+        source.start();
+
+        ours.awaitVerified(3);
+        assertThat(anonymous).allMatch(response -> response.getEventsCount() == 0);
+    }
+
+    private void assertPromotionFails(String option, String reason) {
+        Client.Output output = ours.command("promote", option);
+        assertThat(output.text()).contains(reason);
+        assertThat(output.exitCode()).isEqualTo(1);
+    }
+
+    private void awaitAuthEnabled() throws Exception {
+        RangeRequest read = RangeRequest.newBuilder()
+                .setKey(Client.bytes("a"))
+                .setSerializable(true)
+                .build();
+        Eventually.answer(Client.BOUND, () -> assertThatThrownBy(() -> direct().range(read))
+                .hasMessageContaining(EtcdError.USER_EMPTY.text()));
     }
 
     private int restore(Path backup, long revision) {

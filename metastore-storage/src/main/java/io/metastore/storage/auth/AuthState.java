@@ -111,6 +111,11 @@ public final class AuthState {
                 : role.getKeyPermissionList();
     }
 
+    /** Whether auth is enabled although no user has the root role. */
+    public boolean lacksAdministrator() {
+        return enabled && users.keySet().stream().noneMatch(user -> hasRole(user, Names.ROOT));
+    }
+
     public boolean hasRole(String user, String role) {
         User found = users.get(user);
         return found != null && found.getRolesList().contains(role);

@@ -10,6 +10,7 @@ import io.metastore.api.log.StandbyState;
 import io.metastore.api.log.StandbyStep;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.LeaseGrantRequest;
+import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.AuthStore;
 import io.metastore.storage.cluster.AlarmStore;
 import io.metastore.storage.lease.Lease;
@@ -19,6 +20,7 @@ import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.RevisionBump;
 import io.metastore.storage.mvcc.WriteTxn;
 import io.metastore.storage.state.StandbyStore.Spool;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -90,6 +92,7 @@ final class StandbySteps {
             case STOP -> stop(step.getStop());
             case PROMOTION -> promote(step.getPromotion().getFenced(), 0);
             case FORCE_PROMOTION -> promote(false, step.getForcePromotion());
+            case UNLOCK -> disableAuth();
             case KIND_NOT_SET -> {} // only confirms the session
         }
         return true;
@@ -117,6 +120,7 @@ final class StandbySteps {
                         && step.getForcePromotion() < Long.MAX_VALUE / 2 - keys.revision();
             case COMPARISON ->
                 isNext || (state.getFenced() && step.getComparison().getRevision() == state.getPromotedRevision());
+            case UNLOCK -> state.getActive() && auth.stateNow().lacksAdministrator();
             default -> isNext;
         };
     }
@@ -183,6 +187,16 @@ final class StandbySteps {
             store.drain(keys.batch(), Spool.AUTH, SourceAuth.parser(), all::mergeFrom);
             auth.replace(keys.batch(), part.getEnabled(), part.getRevision(), all.getUsersList(), all.getRolesList());
         }
+    }
+
+    private void disableAuth() {
+        AuthState now = auth.stateNow();
+        auth.replace(
+                keys.batch(),
+                false,
+                now.revision(),
+                List.copyOf(now.users().values()),
+                List.copyOf(now.roles().values()));
     }
 
     private void compared(HashComparison comparison) {

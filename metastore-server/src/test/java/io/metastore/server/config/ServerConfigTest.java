@@ -384,6 +384,11 @@ class ServerConfigTest {
         "--enable-log-rotation",
         "--backup-dir=s3://bucket",
         "--backup-s3-sse=aws:kms",
+        "--standby-of=https://127.0.0.1:1",
+        "--standby-cert=c",
+        "--standby-key=k",
+        "--standby-user=u",
+        "--standby-password-file=p",
         "--audit-log=a"
     };
 
@@ -425,6 +430,7 @@ class ServerConfigTest {
             case STORAGE_ENGINE -> "memory";
             case MEMORY_BUDGET -> "268435456";
             case BACKUP_S3_ENDPOINT -> "http://127.0.0.1:7";
+            case STANDBY_OF -> "https://127.0.0.1:7";
             case BACKUP_S3_ADDRESSING -> "virtual";
             case BACKUP_S3_SSE -> "aws:kms:dsse";
             default ->

@@ -44,6 +44,7 @@ import io.metastore.raft.internal.workaround.SnapshotRefresh;
 import io.metastore.raft.internal.workaround.SnapshotReplacement;
 import io.metastore.raft.internal.workaround.StalledReplicatorWatchdog;
 import io.metastore.raft.log.LogOptions;
+import io.metastore.raft.log.LogScan;
 import io.metastore.raft.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -126,6 +127,21 @@ public final class RaftNode implements AutoCloseable {
     public static RaftNode start(
             RaftConfig config, ReplicatedStateMachine machine, FatalHandler handler, RaftObserver observer)
             throws RaftStartException {
+        return start(config, machine, handler, observer, null);
+    }
+
+    /**
+     * Starts a member whose log may have been scanned in advance.
+     *
+     * @param scan null to scan the log now
+     */
+    public static RaftNode start(
+            RaftConfig config,
+            ReplicatedStateMachine machine,
+            FatalHandler handler,
+            RaftObserver observer,
+            @Nullable LogScan scan)
+            throws RaftStartException {
         DirectoryLock lock = null;
         SegmentedLog segments = null;
         try {
@@ -142,7 +158,7 @@ public final class RaftNode implements AutoCloseable {
                     config.fsync(),
                     observer,
                     Directories.highWaterMark(config.dir()));
-            segments = SegmentedLog.open(Directories.log(config.dir()), options, checks.hasHistory());
+            segments = SegmentedLog.open(Directories.log(config.dir()), options, checks.hasHistory(), scan);
             checks.run(segments);
             RaftNode started = new RaftNode(config, machine, handler, lock, segments, checks.snapshotIndex(), observer);
             started.init();
@@ -163,6 +179,11 @@ public final class RaftNode implements AutoCloseable {
      */
     public static boolean hasTakenPart(Path dir) {
         return Vote.exists(Directories.meta(dir));
+    }
+
+    /** Initializes jraft's classes. Optional: calling it early on another thread shortens the first {@link #start}. */
+    public static void preload() {
+        JraftGlobals.loadMessages();
     }
 
     private RaftNode(

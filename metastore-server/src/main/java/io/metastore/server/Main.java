@@ -34,8 +34,6 @@ public final class Main {
     private static void serve(ServerConfig config, ServiceManager manager, Logger log) throws StartException {
         StopSignals.install();
         log.info("starting MetaStore metastore-version={} etcd-version={}", Version.release(), Version.ETCD);
-        // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.
-        System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
         // A process needs no orderly shutdown after a fatal error: exiting is faster and cannot hang on a disk.
         FatalHandler halt = (what, cause) -> {
             log.error(Fatal.MARKER, "fatal, this member stops: {}", what, cause);

@@ -97,14 +97,22 @@ final class LogRecovery {
         }
     }
 
+    /** Closes the segments when no log takes them over. */
+    void discard() throws IOException {
+        for (Segment segment : index.segments()) {
+            segment.close();
+        }
+        if (spare != null) {
+            spare.close();
+        }
+    }
+
     private List<Segment> openSegments() throws IOException {
         TreeMap<Long, Path> files = new TreeMap<>();
         try (Stream<Path> listing = Files.list(dir)) {
             for (Path file : (Iterable<Path>) listing::iterator) {
                 String name = file.getFileName().toString();
-                if (name.endsWith(".tmp")) {
-                    Files.delete(file);
-                } else if (name.matches("[0-9a-f]{16}\\.log")) {
+                if (name.matches("[0-9a-f]{16}\\.log")) {
                     files.put(Long.parseUnsignedLong(name.substring(0, 16), 16), file);
                 }
             }

@@ -53,7 +53,7 @@ final class SegmentSupply {
     }
 
     void deleteLeftovers() throws IOException {
-        try (var files = Files.newDirectoryStream(dir, "*.free")) {
+        try (var files = Files.newDirectoryStream(dir, "*.{free,tmp}")) {
             for (Path file : files) {
                 Files.delete(file);
             }

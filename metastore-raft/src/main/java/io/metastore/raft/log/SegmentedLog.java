@@ -97,22 +97,30 @@ public final class SegmentedLog implements AutoCloseable {
      * @throws LogDamagedException if something that was durable is missing or changed
      */
     public static SegmentedLog open(Path dir, LogOptions options, boolean mustExist) throws IOException {
+        return open(dir, options, mustExist, null);
+    }
+
+    /** Opens the log with the result of a scan of the same directory, if there is one. */
+    public static SegmentedLog open(Path dir, LogOptions options, boolean mustExist, @Nullable LogScan scan)
+            throws IOException {
         Disk disk = new Disk(options.fsync(), options.observer());
         Disk.createDirectories(dir);
         ScheduledExecutorService background = ChangeTimer.newExecutor("raft-log-files");
         StableMark mark = null;
-        LogRecovery recovery = new LogRecovery(dir);
+        LogRecovery scanned = scan == null ? null : scan.take(dir);
+        LogRecovery recovery = scanned == null ? new LogRecovery(dir) : scanned;
         try {
             mark = StableMark.open(dir.resolve(StableMark.FILE_NAME));
             SegmentSupply supply = new SegmentSupply(dir, disk, background);
-            if (!recovery.run()) {
-                if (mustExist || mark.position() != null) {
-                    throw new LogDamagedException("raft log is missing: there is no segment in " + dir);
-                }
+            boolean exists = scanned != null || recovery.run();
+            if (!exists && (mustExist || mark.position() != null)) {
+                throw new LogDamagedException("raft log is missing: there is no segment in " + dir);
+            }
+            supply.deleteLeftovers();
+            if (!exists) {
                 recovery.index().activate(supply.make(1, options.firstSegmentBytes(), null), 1);
                 disk.forceDirectory(dir);
             }
-            supply.deleteLeftovers();
             SegmentedLog opened = new SegmentedLog(options, disk, background, supply, mark, recovery);
             opened.requireLogReaches(mark.position());
             if (options.highWaterMark() != null) {
@@ -122,13 +130,7 @@ public final class SegmentedLog implements AutoCloseable {
             return opened;
         } catch (IOException | RuntimeException e) {
             background.shutdownNow();
-            for (Segment segment : recovery.index().segments()) {
-                segment.close();
-            }
-            Segment spare = recovery.spare();
-            if (spare != null) {
-                spare.close();
-            }
+            recovery.discard();
             if (mark != null) {
                 mark.close();
             }

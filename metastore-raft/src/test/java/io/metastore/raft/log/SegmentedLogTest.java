@@ -59,6 +59,35 @@ class SegmentedLogTest {
     }
 
     @Test
+    void scannedLogStaysUsableAfterItsScanIsClosed() throws IOException {
+        try (SegmentedLog log = open(dir)) {
+            for (int i = 1; i <= 40; i++) {
+                append(log, i * 5L, 3, 400);
+            }
+        }
+        LogScan scan = LogScan.start(dir, Thread::new);
+        try (SegmentedLog log = SegmentedLog.open(dir, SMALL_DURABLE, true, scan)) {
+            scan.close();
+            append(log, 201, 3, 400);
+            assertHolds(log, 1, 201, 3, 400);
+        }
+    }
+
+    @Test
+    void corruptionFoundByAScanFailsTheOpen() throws IOException {
+        try (SegmentedLog log = open(dir)) {
+            append(log, 5, 1, 100);
+        }
+        Files.write(segmentFiles(dir).get(0), new byte[100]);
+
+        try (LogScan scan = LogScan.start(dir, Thread::new)) {
+            assertThatThrownBy(() -> SegmentedLog.open(dir, SMALL_DURABLE, false, scan))
+                    .isInstanceOf(LogDamagedException.class)
+                    .hasMessageContaining("not the header of a segment");
+        }
+    }
+
+    @Test
     void rollsOverToANewSegmentWhenOneIsFull() throws IOException {
         try (SegmentedLog log = open(dir)) {
             for (int i = 1; i <= 40; i++) {

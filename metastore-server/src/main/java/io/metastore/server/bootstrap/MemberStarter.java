@@ -5,6 +5,7 @@ import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftMembers;
 import io.metastore.raft.RaftNode;
 import io.metastore.raft.RaftStartException;
+import io.metastore.raft.log.LogScan;
 import io.metastore.server.auth.SimpleTokens;
 import io.metastore.server.backup.EtcdImport;
 import io.metastore.server.backup.ImportQuorum;
@@ -55,6 +56,8 @@ import io.metastore.storage.watch.WatchHub;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -150,6 +153,7 @@ final class MemberStarter {
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
         EtcdImport.runIfNeeded(config);
         DataDirectory data = closer.register(DataDirectory.open(config.dataDir()));
+        LogScan logScan = scanLog(data);
         ClientListeners listeners = ClientListeners.reserve(config, closer);
         PeerDialer dialer = new PeerDialer(PeerClientTls.load(config.peers().tls()));
         Bootstrap bootstrap = Bootstrap.of(config, data, dialer);
@@ -166,7 +170,7 @@ final class MemberStarter {
 
         // Every port, certificate and key has proved usable. Only now does a first start bootstrap the member.
         bootstrap.store(data, storage.state().appliedIndex());
-        Replica replica = startRaft(storage, peers, instrumentation);
+        Replica replica = startRaft(storage, peers, instrumentation, logScan);
 
         // Raft elects a leader and replays the log while the services are built.
         SpaceGuard disk = SpaceGuard.of(config.dataDir(), data.log());
@@ -202,6 +206,15 @@ final class MemberStarter {
             }
         });
         return member;
+    }
+
+    /** Null if the log can still change: a forced start appends to it, and a linked log is not locked yet. */
+    private @Nullable LogScan scanLog(DataDirectory data) {
+        return config.forceNewCluster()
+                        || Files.isSymbolicLink(data.raft())
+                        || !Files.isDirectory(data.log(), LinkOption.NOFOLLOW_LINKS)
+                ? null
+                : closer.register(LogScan.start(data.log(), threads.factory("log-scan")));
     }
 
     private Storage openStorage(DataDirectory data) throws IOException, StartException {
@@ -246,7 +259,7 @@ final class MemberStarter {
         return new Peers(cluster, network, dataLossDetector, hashes);
     }
 
-    private Replica startRaft(Storage storage, Peers peers, Instrumentation instrumentation)
+    private Replica startRaft(Storage storage, Peers peers, Instrumentation instrumentation, @Nullable LogScan logScan)
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
         StateMachine state = storage.state();
         Cluster cluster = peers.cluster();
@@ -273,8 +286,8 @@ final class MemberStarter {
                 new MemberListFlusher(state.members(), stateDisk::hasRoomNow, state::prepareSave, threads.admin());
         ContinuousBackup backup =
                 config.backup().isPresent() ? startBackup(state, cluster, applier, instrumentation) : null;
-        RaftNode raft =
-                closer.register(RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics())));
+        RaftNode raft = closer.register(
+                RaftNode.start(raftConfig, applier, fatal, new RaftMetrics(instrumentation.metrics()), logScan));
         if (!raft.members().equals(RaftMembers.ofVoters(List.of(memberId)))) {
             peers.dataLossDetector().hasOthersInLog();
         }

@@ -64,6 +64,8 @@ public final class Commands {
             return runConfigured(List.of(), Map.of(), (config, log) -> TrainingRun.run(System.out, System.err));
         }
         shortenDnsCache();
+        // The server does not use SNI, and the JDK fails the handshake for names that Go clients send, such as etcd_1.
+        System.getProperties().putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
         return runConfigured(line, environment, (config, log) -> {
             BackgroundTraining.schedule();
             return serve.run(config, log);
@@ -102,10 +104,12 @@ public final class Commands {
                 System.out.print(PrintedConfig.text(options, config));
                 return 0;
             }
+            LibraryPreload.startTls(config);
             LogSetup.apply(config.log());
             // gRPC logs through java.util.logging.
             SLF4JBridgeHandler.removeHandlersForRootLogger();
             SLF4JBridgeHandler.install();
+            LibraryPreload.startOthers();
             Logger log = LoggerFactory.getLogger(Commands.class);
             logSettings(log, options, config);
             return task.run(config, log);

@@ -1,6 +1,7 @@
 package io.metastore.raft.internal.workaround;
 
 import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcUtils;
 import com.alipay.sofa.jraft.util.Utils;
 import com.google.protobuf.GeneratedMessage;
@@ -39,6 +40,11 @@ public final class JraftGlobals {
 
     /** Runs the static initializer. Call it before any other use of jraft. */
     public static void initialize() {}
+
+    /** jraft builds the descriptors of all its messages when the first node starts. */
+    public static void loadMessages() {
+        ProtobufMsgFactory.load();
+    }
 
     private static void applyDefaults() {
         Map<String, String> unset = new HashMap<>(DEFAULTS);

@@ -90,6 +90,11 @@ public final class FailoverRouter implements Router, AutoCloseable {
         throw CallException.unavailable(message.toString(), hopeless ? Stage.UNROUTABLE : Stage.NOT_SENT);
     }
 
+    /** Whether any endpoint is unusable because of this client's settings, such as its certificate. */
+    public boolean hasMisconfiguredEndpoint() {
+        return problems.values().stream().anyMatch(health -> health.state() == State.MISCONFIGURED);
+    }
+
     @Override
     public boolean isRemote() {
         return true;

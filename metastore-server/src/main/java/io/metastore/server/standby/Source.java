@@ -89,6 +89,10 @@ final class Source implements AutoCloseable {
                     new AtomicInteger());
         } catch (RuntimeException failure) {
             router.close();
+            if (router.hasMisconfiguredEndpoint()) {
+                // That member may be running, so a forced promotion must not consider the source lost.
+                throw CallException.unavailable(String.valueOf(failure.getMessage()), CallException.Stage.UNROUTABLE);
+            }
             throw failure;
         }
     }

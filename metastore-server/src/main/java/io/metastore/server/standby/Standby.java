@@ -134,8 +134,15 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
         if (!state.auth().state().lacksAdministrator()) {
             return;
         }
-        LOG.warn("disabling auth on the standby, because no user has the root role and --standby-of is not set");
         try {
+            byte[] leader = statuses.call(new byte[0], config.requestTimeout()).get();
+            if (!LeaderCall.parse(StandbyStatusResponse.parser(), leader)
+                    .getSource()
+                    .isEmpty()) {
+                LOG.warn("auth stays enabled without a root user, because the leader runs with --standby-of");
+                return;
+            }
+            LOG.warn("disabling auth on the standby, because no user has the root role and --standby-of is not set");
             replica.proposer()
                     .submit(new Command.Standby(
                             StandbyStep.newBuilder().setUnlock(true).build()))

@@ -76,8 +76,8 @@ final class CompareOptions {
 
     @Option(
             names = "--warmup-seconds",
-            description = "warm-up before the first row of a kind; later rows get a third. App and sweep rows stop"
-                    + " early once the JIT compilers are idle (3 to 24, depending on the row)")
+            description = "warm-up before the first row of a kind; later rows get a third. By default, app and sweep"
+                    + " rows stop early once the JIT compilers are idle (3 to 24, depending on the row)")
     @Nullable
     Double warmupSeconds;
 

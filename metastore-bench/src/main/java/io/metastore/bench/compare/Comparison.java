@@ -116,7 +116,8 @@ final class Comparison implements AutoCloseable {
         Duration limit = warmKinds.add(scenario.kind()) ? full : full.dividedBy(3);
         Window step = new Window(scenario.inFlight(), Duration.ZERO, timing.isBrief() ? options.window(timing) : limit);
         // MetaStore runs first, so that the server and the client are JIT-compiled at the same time.
-        runner.run(1, Duration.ZERO, server -> JitWarmUp.run(limit, () -> run.apply(server, step)));
+        Duration minimum = options.warmupSeconds == null ? Duration.ZERO : limit;
+        runner.run(1, Duration.ZERO, server -> JitWarmUp.run(minimum, limit, () -> run.apply(server, step)));
     }
 
     private WindowRow alternate(Scenario scenario, BiFunction<ServerUnderTest, Window, LoadResult> run) {

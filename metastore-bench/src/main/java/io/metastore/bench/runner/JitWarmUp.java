@@ -15,7 +15,12 @@ public final class JitWarmUp {
 
     /** Runs the load at least once, and stops at the first error or after the time limit. */
     public static void run(Duration limit, Supplier<LoadResult> load) {
-        long deadline = System.nanoTime() + limit.toNanos();
+        run(Duration.ZERO, limit, load);
+    }
+
+    /** Also runs for a minimum time, because a server with a start-up cache compiles in waves with pauses between them. */
+    public static void run(Duration minimum, Duration limit, Supplier<LoadResult> load) {
+        long start = System.nanoTime();
         boolean compiling;
         do {
             long clientBefore = clientCompilerNanos();
@@ -24,7 +29,7 @@ public final class JitWarmUp {
             compiling = cpu.serverThreads().isEmpty()
                     || ProcessUsage.compilerNanos(cpu.serverThreads()) + clientCompilerNanos() - clientBefore
                             > IDLE_SHARE * cpu.nanos();
-        } while (compiling && System.nanoTime() - deadline < 0);
+        } while (System.nanoTime() - start < (compiling ? limit : minimum).toNanos());
     }
 
     private static long clientCompilerNanos() {

@@ -39,6 +39,8 @@ final class Switchover {
 
     private static final Duration LIFT_PAUSE = Duration.ofMillis(200);
     private static final int MAX_ROUNDS = 5;
+    /** An etcd member applies no writes while it hashes, which takes seconds per gigabyte. */
+    private static final long MAX_HASHED_BYTES = 32L << 20;
 
     private final Replica replica;
     private final StateMachine state;
@@ -108,7 +110,13 @@ final class Switchover {
         // An interrupted attempt has verified before it stopped the writes.
         if (!fences || !fence.mayBeRaised()) {
             session.auth.refresh(source);
-            verify(session, source);
+            if (fences && state.dbSizeInUse() > MAX_HASHED_BYTES && session.verifier.hasMatched()) {
+                notes.add("The hashes were last compared at revision "
+                        + state.standby().getVerifiedRevision()
+                        + ", because another hash would have stalled the source's writes.");
+            } else {
+                verify(session, source);
+            }
         }
         requireHealthy();
         long countStart = System.nanoTime();

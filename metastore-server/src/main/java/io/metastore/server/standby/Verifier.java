@@ -22,6 +22,7 @@ final class Verifier {
     private final MvccStore store;
     private final StepLog log;
     private final ReentrantLock lock = new ReentrantLock(true);
+    private volatile boolean matched;
 
     Verifier(MvccStore store, StepLog log) {
         this.store = store;
@@ -64,11 +65,17 @@ final class Verifier {
                 result = compare(store, source);
             }
             log.commit(StandbyStep.newBuilder().setComparison(result));
+            matched = result.getEqual();
 
             if (!result.getEqual()) {
                 LOG.error("standby differs from its source, raised alarm CORRUPT revision={}", result.getRevision());
             }
         });
+    }
+
+    /** Whether this session's latest comparison found equal hashes. */
+    boolean hasMatched() {
+        return matched;
     }
 
     static HashComparison compare(MvccStore store, Source source) {

@@ -114,6 +114,19 @@ class StandbyTest {
     }
 
     @Test
+    void largeStoreIsHashedAfterThePromotionInsteadOfBefore() {
+        follow();
+        for (int i = 0; i < 36; i++) {
+            theirs.put("large" + i, "x".repeat(1 << 20));
+        }
+        long revision = ours.revision();
+
+        assertThat(ours.command("promote", "--fence").text())
+                .contains("Promoted at revision " + revision, "another hash would have stalled");
+        ours.await(status -> status.getVerifiedRevision() == revision);
+    }
+
+    @Test
     void withoutAFenceItRefusesWhileTheSourceTakesWrites() {
         follow();
         CompletableFuture<Client.Output> refused =

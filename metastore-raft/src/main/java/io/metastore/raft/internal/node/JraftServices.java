@@ -9,13 +9,21 @@ import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.metastore.raft.internal.snapshot.RemoteSnapshot;
 import io.metastore.raft.internal.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Replaces jraft's log storage, vote storage and snapshot copier with ours. */
 public final class JraftServices extends DefaultJRaftServiceFactory {
+
+    private static final Logger LOG = LoggerFactory.getLogger(JraftServices.class);
 
     private static final int MAX_CHUNKS_IN_FLIGHT = 12;
 
@@ -55,6 +63,20 @@ public final class JraftServices extends DefaultJRaftServiceFactory {
                 }
                 started = true;
                 return snapshots.atStart(newest);
+            }
+
+            /** jraft calls File.mkdirs, which hides the cause of a failure, such as a full disk. */
+            @Override
+            public @Nullable SnapshotWriter create() {
+                SnapshotWriter writer = super.create();
+                if (writer == null) {
+                    try {
+                        Files.createDirectories(Path.of(options.getSnapshotUri(), "temp"));
+                    } catch (IOException cause) {
+                        LOG.error("cannot create the directory of a snapshot", cause);
+                    }
+                }
+                return writer;
             }
 
             @Override

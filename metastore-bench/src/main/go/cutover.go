@@ -43,7 +43,7 @@ func runCutover(t *testbed, config pairConfig, apiServerProgram string) (err err
 	if c.pair, err = startSource(t, config); err != nil {
 		return err
 	}
-	if c.proxy, err = startProxy(c.source); err != nil {
+	if c.proxy, err = startProxy(c.source, c.followed); err != nil {
 		return err
 	}
 	if c.api, err = startAPIServer(t, apiServerProgram, c.proxy.url); err != nil {
@@ -113,7 +113,7 @@ func (c *cutover) promoteAndSwitch() error {
 	if err := c.standbyCommand(&c.promotion, "promote", "--fence"); err != nil {
 		return err
 	}
-	c.proxy.switchTo(c.standby)
+	c.proxy.switchTo(c.standby.members)
 	emit("promote-ms", inMillis(time.Since(start)))
 	emit("fenced-ms", c.promotion.PauseSeconds*1000)
 	for _, contender := range []*contender{c.holder, c.waiter} {

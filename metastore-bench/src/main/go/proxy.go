@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync/atomic"
 )
 
@@ -20,13 +21,16 @@ type route struct {
 	close   context.CancelFunc
 }
 
-func startProxy(target *cluster) (*proxy, error) {
+// startProxy routes to all members except the reserved one, unless it is the only member.
+func startProxy(target *cluster, reserved *member) (*proxy, error) {
 	listener, err := target.listen()
 	if err != nil {
 		return nil, err
 	}
 	p := &proxy{url: "https://" + listener.Addr().String()}
-	p.switchTo(target)
+	p.switchTo(slices.DeleteFunc(slices.Clone(target.members), func(m *member) bool {
+		return m == reserved && len(target.members) > 1
+	}))
 	go func() {
 		for n := 0; ; n++ {
 			client, err := listener.Accept()
@@ -41,10 +45,10 @@ func startProxy(target *cluster) (*proxy, error) {
 	return p, nil
 }
 
-// switchTo sends new connections to the target and closes the existing ones.
-func (p *proxy) switchTo(target *cluster) {
+// switchTo sends new connections to the members and closes the existing ones.
+func (p *proxy) switchTo(members []*member) {
 	active, cancel := context.WithCancel(context.Background())
-	if previous := p.route.Swap(&route{target.members, active, cancel}); previous != nil {
+	if previous := p.route.Swap(&route{members, active, cancel}); previous != nil {
 		previous.close()
 	}
 }

@@ -18,6 +18,7 @@ final class Verifier {
     private static final Logger LOG = LoggerFactory.getLogger(Verifier.class);
     private static final int ATTEMPTS = 2;
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+    private static final Duration SLOW_HASH = Duration.ofSeconds(1);
 
     private final MvccStore store;
     private final StepLog log;
@@ -80,7 +81,15 @@ final class Verifier {
 
     static HashComparison compare(MvccStore store, Source source) {
         source.current();
+        long start = System.nanoTime();
         HashKVResponse theirs = source.hash();
+        Duration took = Duration.ofNanos(System.nanoTime() - start);
+        if (took.compareTo(SLOW_HASH) > 0) {
+            LOG.warn(
+                    "the source hashed slowly, and an etcd member stalls meanwhile: set --standby-of to a follower without clients millis={} sourceMember={}",
+                    took.toMillis(),
+                    Long.toHexString(theirs.getHeader().getMemberId()));
+        }
         long revision = theirs.getHashRevision();
         if (theirs.getCompactRevision() < store.compactedRevision()) {
             throw new StandbyException(

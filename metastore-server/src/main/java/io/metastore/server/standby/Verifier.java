@@ -60,6 +60,7 @@ final class Verifier {
     /** Compares the hashes, and commits the result. */
     void verify(Source source) {
         source.scope().locked(lock, () -> {
+            matched = false; // also if the comparison fails
             HashComparison result = compare(store, source);
             for (int attempt = 1; !result.getEqual() && attempt < ATTEMPTS; attempt++) {
                 source.scope().sleep(RETRY_PAUSE);

@@ -22,6 +22,9 @@ public final class Sizes {
             unit++;
         }
         double rounded = Math.floor(value * 10 + 0.5) / 10;
-        return String.format(Locale.ROOT, rounded < 10 ? "%.1f %s" : "%.0f %s", rounded, UNITS[unit]);
+        // Go's formatter rounds ties to even, and Java's rounds them up.
+        return rounded < 10
+                ? String.format(Locale.ROOT, "%.1f %s", rounded, UNITS[unit])
+                : (long) Math.rint(rounded) + " " + UNITS[unit];
     }
 }

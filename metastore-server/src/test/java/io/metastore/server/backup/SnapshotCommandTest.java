@@ -221,6 +221,7 @@ class SnapshotCommandTest {
 
     @ParameterizedTest
     @CsvSource({"0,0 B", "9,9 B", "10,10 B", "999,999 B", "1000,1.0 kB", "53248,53 kB", "1376591872,1.4 GB"})
+    @CsvSource({"876544,876 kB", "877500,878 kB", "876550,877 kB", "10500000,10 MB", "9950,10 kB", "999950,1000 kB"})
     void writesSizesAsEtcdDoes(long bytes, String text) {
         assertThat(Sizes.human(bytes)).isEqualTo(text);
     }

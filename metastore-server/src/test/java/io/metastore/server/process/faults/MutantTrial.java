@@ -91,8 +91,9 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
                 trial(mutant, List.of(KILL_FOLLOWER), Rule.MEMBERS_AGREE, Rule.APPLIED_AT_MOST_ONCE);
             case PROPOSED_TWICE -> trial(mutant, List.of(FOLLOWER_ALONE), Rule.APPLIED_AT_MOST_ONCE);
             case REFUSED_AND_DONE -> trial(mutant, List.of(SLOW_NETWORK), Rule.REFUSED_HAS_NO_EFFECT);
+            // The proposer retries a rejected entry, and reports the rejection only when its time runs out.
             case REFUSED_IN_DOUBT ->
-                trial(mutant, List.of(LEADER_HEARS_NOTHING, LEADER_HEARS_NOTHING), Rule.REFUSED_HAS_NO_EFFECT);
+                trial(mutant, List.of(LEADER_HEARS_NOTHING, LEADER_HEARS_NOTHING), Rule.REFUSED_HAS_NO_EFFECT, Rule.APPLIED_AT_MOST_ONCE);
             case HEADER_READ_LATE -> trial(mutant, List.of(SLOW_NETWORK), Rule.ANSWER_IS_TRUE);
             case PREVIOUS_IS_NEW -> trial(mutant, List.of(), Rule.ANSWER_IS_TRUE, Rule.REGISTER_IS_LINEARIZABLE);
             case PUT_SKIPPED -> trial(mutant, List.of(KILL_FOLLOWER), Rule.MEMBERS_AGREE);
@@ -144,7 +145,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
     /** Runs rounds, each on a new cluster, until one of the rules is violated. */
     Result run(Program server, Path directory, long seed) {
         long start = System.nanoTime();
-        Path effects = made(directory.resolve("effects"));
+        Path effects = createDirectory(directory.resolve("effects"));
         Program mutated = withOptions(server, SHORT_LIVED + " " + mutant.javaOptions(effects));
         int round = 0;
         FaultReport report;
@@ -187,7 +188,7 @@ record MutantTrial(Mutant mutant, List<FaultKind> faults, Set<Rule> caughtBy, in
         return server.withEnvironment("METASTORE_JAVA_OPTS", options);
     }
 
-    private static Path made(Path directory) {
+    private static Path createDirectory(Path directory) {
         try {
             return Files.createDirectories(directory);
         } catch (IOException e) {

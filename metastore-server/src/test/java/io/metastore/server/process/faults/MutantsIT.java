@@ -35,12 +35,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MutantsIT {
 
     /** Chosen once, so that the retry of a failed test cannot pass with a different mutant. */
-    private static final Mutant BY_CHANCE = Mutant.values()[new Random().nextInt(Mutant.values().length)];
+    private static final Mutant RANDOM_MUTANT = Mutant.values()[new Random().nextInt(Mutant.values().length)];
 
     private static final List<String> ROWS = new ArrayList<>();
 
     private static Stream<MutantTrial> trials() {
-        String chosen = System.getProperty("mutants", BY_CHANCE.name());
+        String chosen = System.getProperty("mutants", RANDOM_MUTANT.name());
         Map<Mutant, MutantTrial> all = MutantTrial.all();
         return chosen.equals("all")
                 ? all.values().stream()
@@ -76,14 +76,14 @@ class MutantsIT {
 
         if (Boolean.getBoolean("mutants.unchanged")) {
             assertThat(trial.runUnchanged(server, directory, seed, result.rounds()))
-                    .as("the server as it is, faults of %s, seed %d", trial, seed)
+                    .as("the unmodified server, faults of %s, seed %d", trial, seed)
                     .isEmpty();
         }
     }
 
     @AfterAll
     static void showTable() {
-        System.out.println("mutants, the faults beside them, and what was found broken:");
+        System.out.println("mutants, their faults and the violated rules:");
         ROWS.forEach(System.out::println);
     }
 }

@@ -7,5 +7,5 @@ package io.metastore.raft;
 @FunctionalInterface
 public interface FatalHandler {
 
-    void fatal(String what, Throwable cause);
+    void fatal(String description, Throwable cause);
 }

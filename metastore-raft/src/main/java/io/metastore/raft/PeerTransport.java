@@ -83,7 +83,7 @@ public interface PeerTransport {
             public void answered(byte[] body) {}
 
             @Override
-            public void failed(Exception why) {}
+            public void failed(Exception cause) {}
         };
 
         void answered(byte[] body);
@@ -93,6 +93,6 @@ public interface PeerTransport {
             answered(body);
         }
 
-        void failed(Exception why);
+        void failed(Exception cause);
     }
 }

@@ -25,5 +25,5 @@ public interface Proposal {
     }
 
     /** Reports a failure. Must not block. May run on the proposing thread before {@link RaftNode#propose} returns. */
-    void failed(RaftException why);
+    void failed(RaftException cause);
 }

@@ -294,9 +294,9 @@ public final class RaftNode implements AutoCloseable {
         if (!initialized || fatal.hasFailed()) {
             Throwable cause = fatal.cause();
             close();
-            String why = cause == null ? "the reason is in the log" : String.valueOf(cause.getMessage());
+            String failureReason = cause == null ? "the reason is in the log" : String.valueOf(cause.getMessage());
             RaftStartException failure =
-                    new RaftStartException("raft cannot start in %s: %s".formatted(config.dir(), why));
+                    new RaftStartException("raft cannot start in %s: %s".formatted(config.dir(), failureReason));
             if (cause != null) {
                 failure.initCause(cause);
             }
@@ -477,12 +477,12 @@ public final class RaftNode implements AutoCloseable {
      * without it is committed. It rarely learns of that commit, because the leader then stops replicating to it.
      */
     public boolean isNeeded(long member) {
-        boolean alone = isSoleVoter();
-        if (member == config.memberId() && alone) {
+        boolean singleVoter = isSoleVoter();
+        if (member == config.memberId() && singleVoter) {
             return false;
         }
         // Every entry in the sole voter's log is committed.
-        long committed = alone ? Long.MAX_VALUE : committedIndex();
+        long committed = singleVoter ? Long.MAX_VALUE : committedIndex();
         return nodeStatus.leadership().leaderMemberId() == member
                 || logStorage.isInUse(PeerIds.of(member), committed)
                 || members().contains(member);
@@ -576,7 +576,7 @@ public final class RaftNode implements AutoCloseable {
             }
             if (now.ready()) {
                 // Records the new term in the state machine, which does not see configuration entries.
-                appender.append(new LeaderAppender.Append(ByteBuffer.allocate(0), now.term(), status -> {}, why -> {}));
+                appender.append(new LeaderAppender.Append(ByteBuffer.allocate(0), now.term(), status -> {}, rejection -> {}));
             }
         }
     }
@@ -624,7 +624,7 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /** Returns whether the resource is now closed. */
-    private static boolean closeQuietly(String what, @Nullable AutoCloseable closeable) {
+    private static boolean closeQuietly(String resourceName, @Nullable AutoCloseable closeable) {
         if (closeable == null) {
             return true;
         }
@@ -632,7 +632,7 @@ public final class RaftNode implements AutoCloseable {
             closeable.close();
             return true;
         } catch (Exception e) {
-            log.warn("cannot close {}", what, e);
+            log.warn("cannot close {}", resourceName, e);
             return false;
         }
     }

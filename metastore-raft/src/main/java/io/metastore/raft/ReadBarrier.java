@@ -29,7 +29,7 @@ public final class ReadBarrier {
     private static final long SWEEP_MILLIS = 200;
     private static final int MAX_WAITING = 1 << 16;
     /** Small enough that time differences do not overflow. */
-    private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
+    private static final long NO_TIMEOUT_NANOS = Long.MAX_VALUE / 2;
 
     /** @param ofState whether the read must see all entries committed before it */
     private record Read(Runnable ok, Consumer<RaftException> failed, boolean ofState, long deadlineNanos) {
@@ -44,9 +44,9 @@ public final class ReadBarrier {
         }
 
         /** An exception here must not block other callbacks or shutdown. */
-        void fail(RaftException why) {
+        void fail(RaftException cause) {
             try {
-                failed.accept(why);
+                failed.accept(cause);
             } catch (RuntimeException e) {
                 log.error("the failure callback of a read threw an exception", e);
             }
@@ -57,14 +57,14 @@ public final class ReadBarrier {
     private static final class Round {
 
         final List<Read> reads;
-        final long giveUpNanos;
+        final long roundDeadlineNanos;
         long index;
         /** Whether later calls of {@link #confirmLead} may rely on this round. */
         boolean reusable = true;
 
-        Round(List<Read> reads, long giveUpNanos) {
+        Round(List<Read> reads, long roundDeadlineNanos) {
             this.reads = reads;
-            this.giveUpNanos = giveUpNanos;
+            this.roundDeadlineNanos = roundDeadlineNanos;
         }
     }
 
@@ -127,7 +127,7 @@ public final class ReadBarrier {
     public CompletableFuture<Void> catchUp() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         // Retrying a timed read would wait for a newer index each time, which a slow member may never reach in time.
-        enter(() -> done.complete(null), done::completeExceptionally, true, FOR_EVER_NANOS);
+        enter(() -> done.complete(null), done::completeExceptionally, true, NO_TIMEOUT_NANOS);
         return done;
     }
 
@@ -205,7 +205,7 @@ public final class ReadBarrier {
             running = null;
             failing = false;
             if (round.reusable) {
-                lastResponseNanos = round.giveUpNanos - roundTimeoutNanos;
+                lastResponseNanos = round.roundDeadlineNanos - roundTimeoutNanos;
             }
             round.index = index;
             round.reads.removeIf(read -> !read.ofState && confirmed.add(read));
@@ -319,15 +319,15 @@ public final class ReadBarrier {
         List<Read> late = new ArrayList<>();
         synchronized (lock) {
             long now = System.nanoTime();
-            takeLate(next, now, late);
-            awaitingApply.forEach(round -> takeLate(round.reads, now, late));
+            takeTimedOut(next, now, late);
+            awaitingApply.forEach(round -> takeTimedOut(round.reads, now, late));
             awaitingApply.removeIf(round -> round.reads.isEmpty());
-            Round unanswered = running;
-            if (unanswered != null) {
-                takeLate(unanswered.reads, now, late);
-                if (now - unanswered.giveUpNanos >= 0) {
+            Round pendingRound = running;
+            if (pendingRound != null) {
+                takeTimedOut(pendingRound.reads, now, late);
+                if (now - pendingRound.roundDeadlineNanos >= 0) {
                     slowRounds.increment();
-                    putBack(unanswered);
+                    putBack(pendingRound);
                 }
             }
             sweepScheduled = false;
@@ -342,7 +342,7 @@ public final class ReadBarrier {
                 new RaftException.Refused(RaftException.Reason.TIMEOUT, "no quorum confirmed the read in time")));
     }
 
-    private static void takeLate(List<Read> reads, long now, List<Read> late) {
+    private static void takeTimedOut(List<Read> reads, long now, List<Read> late) {
         reads.removeIf(read -> now - read.deadlineNanos >= 0 && late.add(read));
     }
 

@@ -74,17 +74,17 @@ public final class SoleVoter {
             long term = vote.term() + 1;
             // Write the vote first: a vote older than the log is treated as corruption.
             new Vote(term, PeerId.emptyPeer().toString()).write(Directories.meta(config.dir()), config.fsync());
-            LogEntry alone = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
-            alone.setId(new LogId(last + 1, term));
-            alone.setPeers(List.of(PeerIds.of(config.memberId())));
+            LogEntry soleVoterEntry = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
+            soleVoterEntry.setId(new LogId(last + 1, term));
+            soleVoterEntry.setPeers(List.of(PeerIds.of(config.memberId())));
             LogEntry dataEntry = new LogEntry(EntryType.ENTRY_TYPE_DATA);
             dataEntry.setId(new LogId(last + 2, term));
             dataEntry.setData(data);
-            log.append(last + 1, List.of(JraftLogStorage.encode(alone), JraftLogStorage.encode(dataEntry)));
+            log.append(last + 1, List.of(JraftLogStorage.encode(soleVoterEntry), JraftLogStorage.encode(dataEntry)));
         }
     }
 
     private static RaftStartException emptyLogError(RaftConfig config) {
-        return new RaftStartException("the raft log in %s holds nothing to go on from".formatted(config.dir()));
+        return new RaftStartException("the raft log in %s has no data to recover from".formatted(config.dir()));
     }
 }

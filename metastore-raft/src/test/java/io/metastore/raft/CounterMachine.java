@@ -67,25 +67,25 @@ public class CounterMachine implements ReplicatedStateMachine {
     public void apply(List<CommittedEntry> batch) {
         long newSum = sum;
         long newCount = count + batch.size();
-        List<Runnable> answers = new ArrayList<>();
+        List<Runnable> completions = new ArrayList<>();
         for (CommittedEntry entry : batch) {
             if (entry.index() <= appliedIndex) {
                 throw new IllegalStateException("%d after %d".formatted(entry.index(), appliedIndex));
             }
             if (entry.index() >= failAt) {
-                throw new IllegalStateException("told to fail at " + entry.index());
+                throw new IllegalStateException("injected failure at " + entry.index());
             }
             newSum += entry.data().getLong();
             appliedIndex = entry.index();
             appliedTerm = entry.term();
             if (entry.proposal() instanceof Add add) {
-                long answer = newSum;
-                answers.add(() -> add.sum.complete(answer));
+                long result = newSum;
+                completions.add(() -> add.sum.complete(result));
             }
         }
         count = newCount;
         sum = newSum;
-        answers.forEach(Runnable::run);
+        completions.forEach(Runnable::run);
     }
 
     @Override

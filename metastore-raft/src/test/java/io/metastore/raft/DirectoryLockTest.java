@@ -52,7 +52,7 @@ class DirectoryLockTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Another.class.getName(),
+                        OtherProcess.class.getName(),
                         dir.toString())
                 .redirectOutput(Redirect.DISCARD)
                 .redirectError(Redirect.DISCARD)
@@ -65,7 +65,7 @@ class DirectoryLockTest {
         }
     }
 
-    static final class Another {
+    static final class OtherProcess {
         public static void main(String[] args) throws Exception {
             System.exit(DirectoryLock.tryAcquire(Path.of(args[0])) == null ? REFUSED : LOCKED);
         }

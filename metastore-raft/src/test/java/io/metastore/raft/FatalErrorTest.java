@@ -72,7 +72,7 @@ class FatalErrorTest {
         }
     }
 
-    private void assertFailsAlone(long member, String reason) throws Exception {
+    private void assertOnlyMemberFails(long member, String reason) throws Exception {
         eventually("a fatal error", () -> !group.fatal.isEmpty());
         Node jraft = group.jraft(member);
         group.stop(member);
@@ -88,14 +88,14 @@ class FatalErrorTest {
     /** If the follower has the entry already, the leader reads it only for its term. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aCorruptEntryIsNotReplicated(boolean followerHasIt) throws Exception {
+    void aCorruptEntryIsNotReplicated(boolean followerHasEntry) throws Exception {
         long follower = group.awaitFollower();
-        if (followerHasIt) {
+        if (followerHasEntry) {
             addMarker();
             eventually("the marker", () -> group.machine(follower).sum() >= group.acknowledged);
         }
         group.stop(follower);
-        if (!followerHasIt) {
+        if (!followerHasEntry) {
             addMarker();
         }
         long leader = group.awaitLeader();
@@ -110,7 +110,7 @@ class FatalErrorTest {
         }
         group.network.cut((from, to) -> false);
 
-        assertFailsAlone(leader, "cannot be read");
+        assertOnlyMemberFails(leader, "cannot be read");
     }
 
     @Test
@@ -133,7 +133,7 @@ class FatalErrorTest {
         corruptMarker(follower);
         group.network.cut((from, to) -> false);
 
-        assertFailsAlone(follower, "cannot be read");
+        assertOnlyMemberFails(follower, "cannot be read");
         assertThat(group.machine(follower).sum()).isLessThanOrEqualTo(before);
     }
 
@@ -144,7 +144,7 @@ class FatalErrorTest {
         failingDisk = onLeader ? leader : group.awaitFollower();
         group.node(leader).propose(new Add(0));
 
-        assertFailsAlone(failingDisk, "cannot be");
+        assertOnlyMemberFails(failingDisk, "cannot be");
     }
 
     @Test
@@ -152,7 +152,7 @@ class FatalErrorTest {
         failingDisk = group.awaitLeader();
         var unused = group.node(failingDisk).snapshotNow();
 
-        assertFailsAlone(failingDisk, "snapshot cannot be written");
+        assertOnlyMemberFails(failingDisk, "snapshot cannot be written");
     }
 
     @Test
@@ -161,7 +161,7 @@ class FatalErrorTest {
         group.machine(leader).failAt = 0;
         group.node(leader).propose(new Add(0));
 
-        assertFailsAlone(leader, "cannot be applied");
+        assertOnlyMemberFails(leader, "cannot be applied");
     }
 
     @Test
@@ -172,6 +172,6 @@ class FatalErrorTest {
         Files.createDirectories(next.resolve("obstacle"));
         group.node(group.awaitLeader()).transferLeadership(follower);
 
-        assertFailsAlone(follower, "the vote");
+        assertOnlyMemberFails(follower, "the vote");
     }
 }

@@ -74,7 +74,7 @@ public final class LocalGroup implements AutoCloseable {
 
     RaftNode start(long id) throws RaftStartException {
         RaftNode node = RaftNode.start(
-                config(id), machine(id), (what, cause) -> fatal.add(id + ": " + what), observers.apply(id));
+                config(id), machine(id), (description, cause) -> fatal.add(id + ": " + description), observers.apply(id));
         nodes.put(id, node);
         return node;
     }
@@ -117,7 +117,7 @@ public final class LocalGroup implements AutoCloseable {
     /** Waits until all running members follow the same ready leader, and returns its ID. */
     public long awaitLeader() {
         long[] leader = new long[1];
-        eventually("a leader that all follow", () -> {
+        eventually("all members to agree on a leader", () -> {
             List<Long> leaders = nodes.values().stream()
                     .map(node -> node.leadership().leaderMemberId())
                     .distinct()
@@ -195,10 +195,10 @@ public final class LocalGroup implements AutoCloseable {
         return sum;
     }
 
-    public static void eventually(String what, BooleanSupplier condition) {
+    public static void eventually(String description, BooleanSupplier condition) {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("not in time: " + what).isLessThan(deadline);
+            assertThat(System.nanoTime()).as("timed out waiting for: " + description).isLessThan(deadline);
             LockSupport.parkNanos(1_000_000);
         }
     }

@@ -25,9 +25,9 @@ class MembershipChangeTest {
 
     /** Creates a group with a long election timeout, so that a busy machine causes no leader change. */
     private LocalGroup groupWithLongTimeout(int members) {
-        LocalGroup made = new LocalGroup(dir, members);
-        made.electionTimeout = Duration.ofSeconds(2);
-        return made;
+        LocalGroup created = new LocalGroup(dir, members);
+        created.electionTimeout = Duration.ofSeconds(2);
+        return created;
     }
 
     @AfterEach
@@ -74,7 +74,7 @@ class MembershipChangeTest {
         assertThat(left.isNeeded(leaving)).isTrue();
         group.network.cut((from, to) -> false);
 
-        eventually("it goes on alone", () -> !left.isNeeded(leaving));
+        eventually("the removed member is no longer needed", () -> !left.isNeeded(leaving));
         assertThat(left.isSoleVoter()).isTrue();
         assertThat(left.isNeeded(leader)).isFalse();
     }
@@ -89,7 +89,7 @@ class MembershipChangeTest {
         assertThat(group.node(leader).changeMembers(RaftMembers.ofVoters(Set.of(other))))
                 .isCompletedExceptionally();
 
-        eventually("the other leads", () -> group.node(other).leadership().ready());
+        eventually("the other member is leader", () -> group.node(other).leadership().ready());
         assertThat(group.node(other).members().voters()).containsExactlyInAnyOrder(leader, other);
         group.change(other, Set.of(other), Set.of());
         assertThat(group.node(other).isSoleVoter()).isTrue();
@@ -103,17 +103,17 @@ class MembershipChangeTest {
         long other = 3 - leader;
         RaftMembers withoutLeader = RaftMembers.ofVoters(Set.of(other));
         assertThat(group.node(leader).changeMembers(withoutLeader)).isCompletedExceptionally();
-        eventually("the other leads", () -> group.node(other).leadership().ready());
+        eventually("the other member is leader", () -> group.node(other).leadership().ready());
         long term = group.node(other).leadership().term();
         group.node(other).transferLeadership(leader);
-        eventually("the first leads again", () -> {
+        eventually("the first member is leader again", () -> {
             Leadership now = group.node(leader).leadership();
             return now.ready() && now.term() > term;
         });
 
         assertThat(group.node(leader).changeMembers(withoutLeader)).isCompletedExceptionally();
 
-        eventually("the other leads again", () -> group.node(other).leadership().ready());
+        eventually("the other member is leader again", () -> group.node(other).leadership().ready());
         assertThat(group.node(other).members().voters()).containsExactlyInAnyOrder(leader, other);
     }
 
@@ -121,13 +121,13 @@ class MembershipChangeTest {
     void followerLearnsThatARemovedMemberIsNoLongerNeeded() throws Exception {
         group = groupWithLongTimeout(3).startAll();
         long leader = group.awaitLeader();
-        long staying = leader % 3 + 1;
-        long leaving = staying % 3 + 1;
+        long remaining = leader % 3 + 1;
+        long leaving = remaining % 3 + 1;
 
-        group.change(leader, Set.of(leader, staying), Set.of());
+        group.change(leader, Set.of(leader, remaining), Set.of());
 
         assertThat(group.node(leader).isNeeded(leaving)).isFalse();
-        eventually("a heartbeat that says so", () -> !group.node(staying).isNeeded(leaving));
+        eventually("the follower learns that the removal is committed", () -> !group.node(remaining).isNeeded(leaving));
     }
 
     @Test

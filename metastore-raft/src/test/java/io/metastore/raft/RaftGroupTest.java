@@ -58,11 +58,11 @@ class RaftGroupTest {
     /** A jraft follower buffers 64 MiB of unapplied entries. The leader would keep resending the later ones. */
     @Test
     void leaderStopsSendingEntriesToAFollowerWithAFullBuffer() throws Exception {
-        CompletableFuture<Void> goesOn = new CompletableFuture<>();
+        CompletableFuture<Void> unblock = new CompletableFuture<>();
         group.run(3, new CounterMachine() {
             @Override
             public void apply(List<CommittedEntry> batch) {
-                goesOn.join();
+                unblock.join();
                 super.apply(batch);
             }
         });
@@ -89,7 +89,7 @@ class RaftGroupTest {
             eventually("heartbeats and probes alone", () -> callsSinceEntries.get() > 40);
             assertThat(leader.lastLogIndexOf(3).orElseThrow()).isLessThan(70);
         } finally {
-            goesOn.complete(null);
+            unblock.complete(null);
         }
         group.awaitAgreement();
     }
@@ -211,7 +211,7 @@ class RaftGroupTest {
         group.network.cut((from, to) -> false);
         group.awaitAgreement();
         assertThat(group.machine(old).sum())
-                .as("what it alone had in its log is gone")
+                .as("the old leader's uncommitted entries are discarded")
                 .isLessThan(1000);
     }
 
@@ -220,7 +220,7 @@ class RaftGroupTest {
     void proposalAfterStepDownIsRejectedWhileApplyLags() throws Exception {
         AtomicLong behind = new AtomicLong();
         CompletableFuture<Void> isBehind = new CompletableFuture<>();
-        CompletableFuture<Void> goesOn = new CompletableFuture<>();
+        CompletableFuture<Void> unblock = new CompletableFuture<>();
         for (long id = 1; id <= 3; id++) {
             long self = id;
             group.run(id, new CounterMachine() {
@@ -228,7 +228,7 @@ class RaftGroupTest {
                 public void apply(List<CommittedEntry> batch) {
                     if (behind.get() == self) {
                         isBehind.complete(null);
-                        goesOn.join();
+                        unblock.join();
                     }
                     super.apply(batch);
                 }
@@ -243,16 +243,16 @@ class RaftGroupTest {
         group.network.cut((from, to) -> from == old || to == old);
 
         try {
-            eventually("a refusal", () -> {
+            eventually("a rejected proposal", () -> {
                 Add late = new Add(1);
                 group.node(old).propose(late);
                 return late.sum
-                        .handle((sum, why) -> why instanceof RaftException.Refused)
+                        .handle((sum, failure) -> failure instanceof RaftException.Refused)
                         .join();
             });
             assertThat(group.node(old).leadership().self()).isTrue();
         } finally {
-            goesOn.complete(null);
+            unblock.complete(null);
         }
     }
 
@@ -310,7 +310,7 @@ class RaftGroupTest {
         group.startAll();
         long follower = group.awaitFollower();
         RaftNode leader = group.node(group.awaitLeader());
-        eventually("an answer", () -> leader.lastLogIndexOf(follower).isPresent());
+        eventually("a response from the follower", () -> leader.lastLogIndexOf(follower).isPresent());
 
         group.stop(follower);
 

@@ -38,12 +38,12 @@ class RaftNodeTest {
 
     /** Blocks apply until the test releases it. */
     private static final class HeldMachine extends CounterMachine {
-        private final CountDownLatch goOn = new CountDownLatch(1);
+        private final CountDownLatch resume = new CountDownLatch(1);
 
         @Override
         public void apply(List<CommittedEntry> batch) {
             try {
-                goOn.await();
+                resume.await();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -60,7 +60,7 @@ class RaftNodeTest {
     }
 
     private RaftNode start(RaftConfig config, ReplicatedStateMachine machine) throws Exception {
-        RaftNode node = RaftNode.start(config, machine, (what, cause) -> fatal.add(what));
+        RaftNode node = RaftNode.start(config, machine, (description, cause) -> fatal.add(description));
         node.awaitReady().get(10, TimeUnit.SECONDS);
         return node;
     }
@@ -110,7 +110,7 @@ class RaftNodeTest {
             try (RaftNode node = start(replayed)) {
                 CompletableFuture<Long> seen = new CompletableFuture<>();
                 node.reads().pass(() -> seen.complete(replayed.count()), seen::completeExceptionally);
-                assertThat(seen).as("answered at once").isDone();
+                assertThat(seen).as("the read completes immediately").isDone();
                 assertThat(seen.get()).isEqualTo(100L * (i - 1));
                 addMany(node, 100, Long.BYTES);
             }
@@ -123,11 +123,11 @@ class RaftNodeTest {
         try (RaftNode node = start(new CounterMachine())) {
             addMany(node, 100, Long.BYTES);
         }
-        try (RaftNode node = RaftNode.start(config(), slow, (what, cause) -> fatal.add(what))) {
+        try (RaftNode node = RaftNode.start(config(), slow, (description, cause) -> fatal.add(description))) {
             CompletableFuture<Long> seen = new CompletableFuture<>();
             node.reads().pass(() -> seen.complete(slow.count()), seen::completeExceptionally);
             assertThat(seen).isNotDone();
-            slow.goOn.countDown();
+            slow.resume.countDown();
             assertThat(seen.get(10, TimeUnit.SECONDS)).isEqualTo(100);
         }
     }
@@ -188,7 +188,7 @@ class RaftNodeTest {
                 adds.add(add);
                 node.propose(add);
             }
-            slow.goOn.countDown();
+            slow.resume.countDown();
             int refused = 0;
             for (Add add : adds) {
                 try {
@@ -202,7 +202,7 @@ class RaftNodeTest {
             }
             // The accepted proposals were either in flight or already claimed by the apply thread.
             assertThat(refused).isPositive();
-            assertThat(add(node, 1)).as("there is room again").isEqualTo(101 - refused);
+            assertThat(add(node, 1)).as("proposals are accepted again").isEqualTo(101 - refused);
         }
     }
 
@@ -215,7 +215,7 @@ class RaftNodeTest {
             LocalGroup.eventually("behind", () -> node.isBehind(0));
             assertThat(node.isBehind(100)).isFalse();
 
-            slow.goOn.countDown();
+            slow.resume.countDown();
             LocalGroup.eventually("applied", () -> !node.isBehind(0));
         }
     }
@@ -266,8 +266,8 @@ class RaftNodeTest {
     @Test
     void takesSnapshotsByEntryCountAndCompactsTheLog() throws Exception {
         CounterMachine machine = new CounterMachine();
-        RaftConfig often = config().withSnapshotEvery(500, 0).withSegmentBytes(64 << 10);
-        try (RaftNode node = start(often, machine)) {
+        RaftConfig frequentSnapshots = config().withSnapshotEvery(500, 0).withSegmentBytes(64 << 10);
+        try (RaftNode node = start(frequentSnapshots, machine)) {
             for (int i = 0; i < 20; i++) {
                 addMany(node, 400, 50);
             }
@@ -281,7 +281,7 @@ class RaftNodeTest {
             assertThat(snapshots).hasSize(1);
         }
         CounterMachine restored = new CounterMachine();
-        try (RaftNode node = start(often, restored)) {
+        try (RaftNode node = start(frequentSnapshots, restored)) {
             assertThat(node.leadership().ready()).isTrue();
             assertThat(restored.loads).hasValue(1);
             assertThat(restored.count()).isEqualTo(8001);
@@ -313,7 +313,7 @@ class RaftNodeTest {
         CounterMachine replayed = new CounterMachine();
         try (RaftNode node = start(replayed)) {
             assertThat(add(node, 0))
-                    .as("the log still has all that follows the snapshot")
+                    .as("the log keeps all entries after the snapshot")
                     .isEqualTo(10_100);
             assertThat(replayed.loads).hasValue(1);
         }
@@ -366,9 +366,9 @@ class RaftNodeTest {
             public void prepareSave() {
                 prepared.add(sum());
                 if (prepared.size() == 1) {
-                    Add meanwhile = new Add(5);
-                    running.join().propose(meanwhile);
-                    meanwhile.sum.orTimeout(10, TimeUnit.SECONDS).join();
+                    Add concurrentAdd = new Add(5);
+                    running.join().propose(concurrentAdd);
+                    concurrentAdd.sum.orTimeout(10, TimeUnit.SECONDS).join();
                 }
             }
         };
@@ -386,7 +386,7 @@ class RaftNodeTest {
             @Override
             public SnapshotWork save(Path to) {
                 return () -> {
-                    throw new IOException("told to fail");
+                    throw new IOException("injected failure");
                 };
             }
         };
@@ -420,7 +420,7 @@ class RaftNodeTest {
             try (RaftNode node = RaftNode.start(
                     RaftConfig.of("killed", config.memberId(), config.voters(), killed.resolve(String.valueOf(i))),
                     replayed,
-                    (what, cause) -> fatal.add(what))) {
+                    (description, cause) -> fatal.add(description))) {
                 node.awaitReady().get(10, TimeUnit.SECONDS);
                 assertThat(replayed.count()).isEqualTo(100L * i);
                 assertThat(add(node, 1)).isEqualTo(5050L * i + 1);

@@ -49,7 +49,7 @@ class RaftSeedTest {
             assertThat(group.add(2)).isEqualTo(SUM + 2);
             for (long id = 1; id <= 3; id++) {
                 CounterMachine machine = group.machine(id);
-                LocalGroup.eventually("member has it", () -> machine.sum() == SUM + 2);
+                LocalGroup.eventually("the member to reach the expected sum", () -> machine.sum() == SUM + 2);
             }
             assertThat(group.fatal).isEmpty();
         }

@@ -42,7 +42,7 @@ class RaftStartTest {
     }
 
     private RaftNode start(ReplicatedStateMachine state) throws Exception {
-        RaftNode node = RaftNode.start(config(dir()), state, (what, cause) -> {});
+        RaftNode node = RaftNode.start(config(dir()), state, (description, cause) -> {});
         node.awaitReady().get(10, TimeUnit.SECONDS);
         return node;
     }
@@ -187,8 +187,8 @@ class RaftStartTest {
 
     @Test
     void refusesALogThatBeginsAfterTheSnapshot() throws Exception {
-        RaftConfig often = config(dir()).withSegmentBytes(32 << 10).withSnapshotEvery(100, 0);
-        try (RaftNode node = RaftNode.start(often, machine, (what, cause) -> {})) {
+        RaftConfig frequentSnapshots = config(dir()).withSegmentBytes(32 << 10).withSnapshotEvery(100, 0);
+        try (RaftNode node = RaftNode.start(frequentSnapshots, machine, (description, cause) -> {})) {
             node.awaitReady().get(10, TimeUnit.SECONDS);
             for (int i = 0; i < 1000; i++) {
                 Add add = new Add(1, 200);
@@ -259,7 +259,7 @@ class RaftStartTest {
         try (var log = SegmentedLog.open(first.resolve("log"), LogOptions.DEFAULT, false)) {
             assertThat(log.lastIndex()).isZero();
         }
-        try (RaftNode node = RaftNode.start(config(first), new CounterMachine(), (what, cause) -> {})) {
+        try (RaftNode node = RaftNode.start(config(first), new CounterMachine(), (description, cause) -> {})) {
             node.awaitReady().get(10, TimeUnit.SECONDS);
             assertThat(node.leadership().ready()).isTrue();
         }

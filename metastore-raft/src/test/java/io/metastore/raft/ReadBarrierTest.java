@@ -29,14 +29,14 @@ class ReadBarrierTest {
     private static final class Quorum implements ReadIndexSource {
 
         final List<IndexRequest> requests = new CopyOnWriteArrayList<>();
-        volatile boolean alone;
-        volatile boolean leads = true;
+        volatile boolean soleVoter;
+        volatile boolean isLeader = true;
         volatile long applied = 10;
         volatile Runnable whileLookingUp = () -> {};
 
         @Override
         public boolean passesAtOnce() {
-            return alone;
+            return soleVoter;
         }
 
         @Override
@@ -52,7 +52,7 @@ class ReadBarrierTest {
 
         @Override
         public boolean leads() {
-            return leads;
+            return isLeader;
         }
     }
 
@@ -61,7 +61,7 @@ class ReadBarrierTest {
     private ReadBarrier barrier = new ReadBarrier(quorum, timer, TimeUnit.HOURS.toNanos(1), TimeUnit.HOURS.toNanos(1));
 
     /** Sets short timeouts. Only timeout tests use them, so that a busy machine cannot fail the other tests. */
-    private void hurry() {
+    private void useShortTimeouts() {
         barrier = new ReadBarrier(quorum, timer, TimeUnit.SECONDS.toNanos(2), TimeUnit.MILLISECONDS.toNanos(300));
     }
 
@@ -79,7 +79,7 @@ class ReadBarrierTest {
     @Test
     void soleVoterServesReadsOnTheCallingThread() {
         assertThat(barrier.isOpen()).isFalse();
-        quorum.alone = true;
+        quorum.soleVoter = true;
         assertThat(barrier.isOpen()).isTrue();
         assertThat(read()).isDone();
         assertThat(quorum.requests).isEmpty();
@@ -162,15 +162,15 @@ class ReadBarrierTest {
     @Test
     void reusesARoundForLeadershipChecksButNotForReads() {
         List<String> results = new CopyOnWriteArrayList<>();
-        barrier.confirmLead(() -> results.add("first"), why -> results.add("failed"));
+        barrier.confirmLead(() -> results.add("first"), cause -> results.add("failed"));
         assertThat(results).isEmpty();
         quorum.requests.get(0).found.accept(10);
 
-        barrier.confirmLead(() -> results.add("second"), why -> results.add("failed"));
+        barrier.confirmLead(() -> results.add("second"), cause -> results.add("failed"));
         assertThat(results).containsExactly("first", "second");
         assertThat(quorum.requests).hasSize(1);
 
-        barrier.pass(() -> results.add("read"), why -> results.add("failed"));
+        barrier.pass(() -> results.add("read"), cause -> results.add("failed"));
         assertThat(results).doesNotContain("read");
         assertThat(quorum.requests).hasSize(2);
     }
@@ -179,23 +179,23 @@ class ReadBarrierTest {
     @Test
     void doesNotConfirmLostLeadership() {
         CompletableFuture<Void> confirmed = confirmLead();
-        quorum.leads = false;
+        quorum.isLeader = false;
         quorum.requests.get(0).found.accept(12);
         assertThat(confirmed).isCompletedExceptionally();
     }
 
     @Test
     void countsConsecutiveFailuresOnceAndCountsSlowRounds() {
-        hurry();
+        useShortTimeouts();
         var unused = read();
         for (int failed = 0; failed < 3; failed++) {
             int round = failed;
-            eventually("asked again", () -> quorum.requests.size() > round);
+            eventually("the request is retried", () -> quorum.requests.size() > round);
             quorum.requests.get(round).failed.accept("no leader");
         }
         assertThat(barrier.failures()).isEqualTo(1);
 
-        eventually("a round given up", () -> barrier.slowRounds() > 0);
+        eventually("a round to time out", () -> barrier.slowRounds() > 0);
     }
 
     /** jraft reports a failed round while holding a lock that it also takes to return the applied index. */
@@ -204,20 +204,20 @@ class ReadBarrierTest {
         CompletableFuture<Boolean> results = new CompletableFuture<>();
         CompletableFuture<Void> read = read();
         quorum.whileLookingUp = () ->
-                results.complete(endsSoon(() -> quorum.requests.get(0).failed.accept("not yet")));
+                results.complete(completesSoon(() -> quorum.requests.get(0).failed.accept("not yet")));
         assertThat(results.get(10, TimeUnit.SECONDS)).as("by the sweep").isTrue();
 
         quorum.whileLookingUp = () -> {};
         eventually("a second round", () -> quorum.requests.size() == 2);
         List<Boolean> whileFound = new CopyOnWriteArrayList<>();
-        quorum.whileLookingUp = () -> whileFound.add(endsSoon(this::read));
+        quorum.whileLookingUp = () -> whileFound.add(completesSoon(this::read));
         quorum.requests.get(1).found.accept(10);
         assertThat(whileFound).as("when the index is found").isNotEmpty().doesNotContain(false);
         assertThat(read).isDone();
     }
 
     /** Runs the task on another thread and returns whether it completes within three seconds. */
-    private static boolean endsSoon(Runnable task) {
+    private static boolean completesSoon(Runnable task) {
         try {
             CompletableFuture.runAsync(task, Executors.newSingleThreadExecutor())
                     .get(3, TimeUnit.SECONDS);
@@ -249,12 +249,12 @@ class ReadBarrierTest {
 
     @Test
     void retriesARoundThatTimesOut() {
-        hurry();
+        useShortTimeouts();
         CompletableFuture<Void> read = read();
         eventually("second round", () -> quorum.requests.size() > 1);
         quorum.requests.get(0).found.accept(5);
-        assertThat(read).as("the answer came too late to count").isNotDone();
-        eventually("an answer in time", () -> {
+        assertThat(read).as("the late response is ignored").isNotDone();
+        eventually("a response before the timeout", () -> {
             quorum.requests.get(quorum.requests.size() - 1).found.accept(10);
             return read.isDone();
         });
@@ -263,10 +263,10 @@ class ReadBarrierTest {
 
     @Test
     void failsAReadOnTimeout() {
-        hurry();
-        CompletableFuture<Void> unanswered = read();
+        useShortTimeouts();
+        CompletableFuture<Void> pendingRead = read();
         CompletableFuture<Void> behind = read();
-        assertThatThrownBy(() -> unanswered.get(10, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> pendingRead.get(10, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(RaftException.Refused.class);
         assertThatThrownBy(() -> behind.get(10, TimeUnit.SECONDS)).cause().isInstanceOf(RaftException.Refused.class);
@@ -274,7 +274,7 @@ class ReadBarrierTest {
 
     @Test
     void failsAReadWhoseIndexIsNotAppliedInTime() {
-        hurry();
+        useShortTimeouts();
         CompletableFuture<Void> read = read();
         quorum.requests.get(0).found.accept(100);
         assertThatThrownBy(() -> read.get(10, TimeUnit.SECONDS)).cause().isInstanceOf(RaftException.Refused.class);
@@ -296,9 +296,9 @@ class ReadBarrierTest {
     void continuesWhenAReadCallbackThrows() {
         barrier.pass(
                 () -> {
-                    throw new IllegalStateException("told to fail");
+                    throw new IllegalStateException("injected failure");
                 },
-                why -> {});
+                cause -> {});
         CompletableFuture<Void> other = read();
         quorum.requests.get(0).found.accept(10);
         quorum.requests.get(1).found.accept(10);
@@ -307,8 +307,8 @@ class ReadBarrierTest {
 
     @Test
     void closeFailsRemainingReadsWhenACallbackThrows() {
-        barrier.pass(() -> {}, why -> {
-            throw new IllegalStateException("a reader that cannot be told");
+        barrier.pass(() -> {}, cause -> {
+            throw new IllegalStateException("injected callback failure");
         });
         CompletableFuture<Void> other = read();
 
@@ -319,13 +319,13 @@ class ReadBarrierTest {
 
     @Test
     void confirmationIsNotReusedAfterADisconnect() {
-        barrier.confirmLead(() -> {}, why -> {});
+        barrier.confirmLead(() -> {}, cause -> {});
         barrier.forgetConfirmation();
         quorum.requests.get(0).found.accept(10);
-        barrier.confirmLead(() -> {}, why -> {});
+        barrier.confirmLead(() -> {}, cause -> {});
         quorum.requests.get(1).found.accept(10);
         barrier.forgetConfirmation();
-        barrier.confirmLead(() -> {}, why -> {});
+        barrier.confirmLead(() -> {}, cause -> {});
 
         assertThat(quorum.requests).hasSize(3);
     }

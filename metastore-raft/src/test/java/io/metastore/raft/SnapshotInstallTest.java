@@ -118,7 +118,7 @@ class SnapshotInstallTest {
         tap = call -> {
             if (isInstall(call)) {
                 if (install.complete(call)) {
-                    call.passOn(new Nobody());
+                    call.passOn(new IgnoredReply());
                     return;
                 }
                 if (closed.complete(null)) {
@@ -162,7 +162,7 @@ class SnapshotInstallTest {
         };
         group.start(LATE);
         RaftNode leader = group.node(heartbeat.get(20, TimeUnit.SECONDS).from());
-        heartbeat.join().passOn(new Nobody()); // so that all members know the leader
+        heartbeat.join().passOn(new IgnoredReply()); // so that all members know the leader
         for (int i = 0; i < 2; i++) {
             group.addMany(100);
             leader.snapshotNow().get(10, TimeUnit.SECONDS);
@@ -300,7 +300,7 @@ class SnapshotInstallTest {
     @Test
     void installSurvivesAnInterruptionAtEveryRpc() throws Exception {
         int calls = 0;
-        while (breaksOffAt(calls)) {
+        while (interruptInstallAt(calls)) {
             assertThat(group.machine(LATE).loads)
                     .as("loaded, stopped after %d calls", calls)
                     .hasValue(0);
@@ -314,7 +314,7 @@ class SnapshotInstallTest {
     /**
      * Stops the late member while the given RPC of its install is in flight. Returns false if there were fewer RPCs.
      */
-    private boolean breaksOffAt(int number) throws Exception {
+    private boolean interruptInstallAt(int number) throws Exception {
         AtomicInteger before = new AtomicInteger(number);
         CompletableFuture<Call> kept = new CompletableFuture<>();
         tap = call -> {
@@ -327,7 +327,7 @@ class SnapshotInstallTest {
         };
         group.start(LATE);
         eventually(
-                "a call, or all of the state",
+                "an intercepted RPC or a loaded snapshot",
                 () -> kept.isDone() || group.machine(LATE).loads.get() > 0);
         if (!kept.isDone()) {
             return false;
@@ -351,7 +351,7 @@ class SnapshotInstallTest {
             }
         });
         group.start(LATE);
-        eventually("its end", () -> !group.fatal.isEmpty());
+        eventually("a fatal error", () -> !group.fatal.isEmpty());
         group.stop(LATE);
         group.fatal.clear();
         ends.set(false);
@@ -359,7 +359,7 @@ class SnapshotInstallTest {
         group.start(LATE);
 
         assertThat(group.machine(LATE).loads.get())
-                .as("loaded before the others are heard")
+                .as("loaded before any contact with peers")
                 .isPositive();
         awaitSnapshotAtLateMember();
     }
@@ -367,7 +367,7 @@ class SnapshotInstallTest {
     @Test
     void leaderReplacesACorruptSnapshot() throws Exception {
         for (long id : group.running().keySet()) {
-            damage(id, "state/parts/counter");
+            corruptFile(id, "state/parts/counter");
         }
 
         group.start(LATE);
@@ -378,7 +378,7 @@ class SnapshotInstallTest {
     @Test
     void leaderReplacesASnapshotWithACorruptManifest() throws Exception {
         for (long id : group.running().keySet()) {
-            damage(id, SnapshotManifest.FILE_NAME);
+            corruptFile(id, SnapshotManifest.FILE_NAME);
         }
 
         group.start(LATE);
@@ -389,7 +389,7 @@ class SnapshotInstallTest {
     @Test
     void leaderSendsASnapshotDespiteACorruptJraftMetadataFile() throws Exception {
         for (long id : group.running().keySet()) {
-            damage(id, Snapshot.JRAFT_SNAPSHOT_META_FILE);
+            corruptFile(id, Snapshot.JRAFT_SNAPSHOT_META_FILE);
         }
 
         group.start(LATE);
@@ -440,7 +440,7 @@ class SnapshotInstallTest {
         awaitSnapshotAtLateMember();
     }
 
-    private void damage(long id, String file) throws IOException {
+    private void corruptFile(long id, String file) throws IOException {
         Path snapshot =
                 SnapshotFiles.newest(Directories.snapshot(group.dirOf(id))).orElseThrow();
         byte[] bytes = Files.readAllBytes(snapshot.resolve(file));
@@ -465,37 +465,37 @@ class SnapshotInstallTest {
         group.awaitAgreement();
         long applied = group.node(LATE).appliedIndex();
 
-        assertThat(takesAgain(first.join(), applied - 1)).isTrue();
-        assertThat(takesAgain(first.join(), applied + 1000))
-                .as("one of more has to be fetched, and this one cannot be")
+        assertThat(acceptsResentInstall(first.join(), applied - 1)).isTrue();
+        assertThat(acceptsResentInstall(first.join(), applied + 1000))
+                .as("a newer snapshot needs a download, which fails")
                 .isFalse();
 
         assertThat(group.machine(LATE).loads).hasValue(loads);
     }
 
     /** Resends the request as the current leader, with another last included index. Returns whether it succeeds. */
-    private boolean takesAgain(Call install, long lastIndex) throws Exception {
+    private boolean acceptsResentInstall(Call install, long lastIndex) throws Exception {
         Leadership now = group.node(LATE).leadership();
         InstallSnapshotRequest.Builder request = InstallSnapshotRequest.parseFrom(install.body()).toBuilder()
                 .setTerm(now.term())
                 .setServerId(PeerIds.of(now.leaderMemberId()).toString());
         request.getMetaBuilder().setLastIncludedIndex(lastIndex);
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        CompletableFuture<byte[]> response = new CompletableFuture<>();
         PeerTransport.Reply reply = new PeerTransport.Reply() {
             @Override
             public void answered(byte[] body) {
-                answer.complete(body);
+                response.complete(body);
             }
 
             @Override
             public void failed(Exception why) {
-                answer.completeExceptionally(why);
+                response.completeExceptionally(why);
             }
         };
         try (PeerTransport.Client leader = group.network.connect(now.leaderMemberId())) {
             leader.call(LATE, install.method(), request.build().toByteArray(), 20_000, reply);
             return InstallSnapshotResponse.parser()
-                    .parsePartialFrom(answer.get())
+                    .parsePartialFrom(response.get())
                     .getSuccess();
         }
     }
@@ -519,11 +519,11 @@ class SnapshotInstallTest {
 
         part.passOn();
         awaitSnapshotAtLateMember();
-        eventually("that it has caught up", () -> group.running().values().stream()
+        eventually("the member to catch up", () -> group.running().values().stream()
                 .anyMatch(node -> node.lastLogIndexOf(LATE).isPresent()));
     }
 
-    private static final class Nobody implements PeerTransport.Reply {
+    private static final class IgnoredReply implements PeerTransport.Reply {
 
         @Override
         public void answered(byte[] body) {}

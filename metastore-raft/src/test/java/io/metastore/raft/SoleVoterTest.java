@@ -73,7 +73,7 @@ class SoleVoterTest {
             group.start(3);
 
             assertThat(group.awaitLeader()).isEqualTo(3);
-            LocalGroup.eventually("all is applied", () -> group.machine(3).sum() == sum + ADDED);
+            LocalGroup.eventually("all entries to be applied", () -> group.machine(3).sum() == sum + ADDED);
             assertThat(group.fatal).isEmpty();
         }
     }
@@ -124,7 +124,7 @@ class SoleVoterTest {
         try (LocalGroup group = new LocalGroup(directory, 3)) {
             assertThatThrownBy(() -> force(group, 1))
                     .isInstanceOf(RaftStartException.class)
-                    .hasMessageContaining("nothing to go on from");
+                    .hasMessageContaining("no data to recover from");
         }
     }
 
@@ -148,7 +148,7 @@ class SoleVoterTest {
 
             assertThatThrownBy(() -> force(group, 1))
                     .isInstanceOf(RaftStartException.class)
-                    .hasMessageContaining("nothing to go on from");
+                    .hasMessageContaining("no data to recover from");
         }
     }
 

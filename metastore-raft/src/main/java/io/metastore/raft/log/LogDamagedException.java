@@ -13,7 +13,7 @@ public final class LogDamagedException extends IOException {
         super(message);
     }
 
-    LogDamagedException(Path file, long offset, String what) {
-        super(String.format(Locale.ROOT, "raft log is damaged: %s at offset %d: %s", file, offset, what));
+    LogDamagedException(Path file, long offset, String reason) {
+        super(String.format(Locale.ROOT, "raft log is damaged: %s at offset %d: %s", file, offset, reason));
     }
 }

@@ -73,7 +73,7 @@ final class LogRecovery {
         if (read == null || !isPayloadValid(segment, lastFrame, read)) {
             throw new IOException(String.format(
                     Locale.ROOT,
-                    "the last frame of the raft log has changed since the start began: %s at offset %d",
+                    "the last frame of the raft log has changed during startup: %s at offset %d",
                     segment.file,
                     lastFrame));
         }
@@ -234,14 +234,14 @@ final class LogRecovery {
                 throw new LogDamagedException(
                         segment.file,
                         bad,
-                        "the frame here is bad, but a later one follows at offset " + (position + offset - from));
+                        "the frame is invalid, but a later one follows at offset " + (position + offset - from));
             }
         }
     }
 
     private void apply(Segment segment, long position, Frame frame, boolean oldest) throws IOException {
         boolean firstOfSegment = position == Segment.HEADER_BYTES;
-        require(firstOfSegment == (frame.type() == Frame.Type.START), segment, position, "frame out of place");
+        require(firstOfSegment == (frame.type() == Frame.Type.START), segment, position, "unexpected frame type");
         switch (frame.type()) {
             case ENTRIES -> applyEntries(segment, position, frame);
             case START -> {
@@ -253,7 +253,7 @@ final class LogRecovery {
             }
             case SEAL, MARK -> requireIndex(frame.index(), index.last(), segment, position);
             case TRUNCATE_SUFFIX -> {
-                require(frame.index() <= index.last(), segment, position, "cuts off entries that are not there");
+                require(frame.index() <= index.last(), segment, position, "truncation index is beyond the last entry");
                 index.truncateSuffix(frame.index());
             }
             case TRUNCATE_PREFIX -> index.truncatePrefix(Math.max(index.first(), frame.index()));
@@ -268,31 +268,31 @@ final class LogRecovery {
         int at = start + Frame.HEADER_BYTES;
         int end = at + frame.payloadBytes();
         for (int i = 0; i < frame.records(); i++) {
-            require(end - at >= LogRecord.HEADER_BYTES, segment, position, "too short for its records");
+            require(end - at >= LogRecord.HEADER_BYTES, segment, position, "frame is too short for its records");
             byte kind = buffer.get(at + 2 * Long.BYTES);
             int length = buffer.getInt(at + 2 * Long.BYTES + Byte.BYTES);
             require(
                     length >= 0 && length <= end - at - LogRecord.HEADER_BYTES,
                     segment,
                     position,
-                    "too short for its records");
+                    "frame is too short for its records");
             int checksum = Frame.crc(buffer, at, LogRecord.HEADER_BYTES + length);
             index.append(segment, (int) (position + (at - start)), buffer.getLong(at), kind, checksum);
             at += LogRecord.HEADER_BYTES + length;
         }
-        require(at == end, segment, position, "longer than its records");
+        require(at == end, segment, position, "frame is longer than its records");
     }
 
     private static void requireIndex(long actual, long expected, Segment segment, long position) throws IOException {
         if (actual != expected) {
             throw new LogDamagedException(
-                    segment.file, position, String.format(Locale.ROOT, "index %d where %d must be", actual, expected));
+                    segment.file, position, String.format(Locale.ROOT, "found index %d, expected %d", actual, expected));
         }
     }
 
-    private static void require(boolean holds, Segment segment, long position, String what) throws IOException {
-        if (!holds) {
-            throw new LogDamagedException(segment.file, position, what);
+    private static void require(boolean condition, Segment segment, long position, String reason) throws IOException {
+        if (!condition) {
+            throw new LogDamagedException(segment.file, position, reason);
         }
     }
 }

@@ -95,7 +95,7 @@ final class Segment implements AutoCloseable {
                 throw new LogDamagedException(
                         file,
                         8,
-                        String.format(Locale.ROOT, "the file says that it is segment %016x", header.getLong(8)));
+                        String.format(Locale.ROOT, "the header belongs to segment %016x", header.getLong(8)));
             }
             long size = header.getLong(24);
             if (actualSize != size) {

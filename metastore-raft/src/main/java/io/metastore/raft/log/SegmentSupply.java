@@ -153,7 +153,7 @@ final class SegmentSupply {
             try {
                 drop(oldest);
             } catch (IOException e) {
-                log.warn("segment could not be dropped, it will be tried with the next file={}", oldest.file, e);
+                log.warn("cannot drop a segment, retrying when the next one is dropped file={}", oldest.file, e);
                 return;
             }
             dead.removeFirst();

@@ -34,7 +34,7 @@ public final class SegmentedLog implements AutoCloseable {
     private static final long CLOSE_SECONDS = 30;
     private static final long WRITE_SECONDS = 5;
     /** How often a waiter checks whether the log has failed or closed. */
-    private static final long HEALTH_MILLIS = 100;
+    private static final long FAILURE_POLL_MILLIS = 100;
 
     private final LogOptions options;
     private final Disk disk;
@@ -257,10 +257,10 @@ public final class SegmentedLog implements AutoCloseable {
             while (!isDurable(index, term)) {
                 if (closed || failure != null) {
                     throw new IOException(
-                            String.format(Locale.ROOT, "entry %d did not get into the log", index), failure);
+                            String.format(Locale.ROOT, "entry %d was not written to the log", index), failure);
                 }
                 try {
-                    progress.wait(HEALTH_MILLIS);
+                    progress.wait(FAILURE_POLL_MILLIS);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     throw new InterruptedIOException("interrupted while waiting for entry " + index);
@@ -460,17 +460,17 @@ public final class SegmentedLog implements AutoCloseable {
         writing.lock();
         writingSince = System.nanoTime() | 1; // never 0, which means idle
         try {
-            changeAlone(change);
+            changeLocked(change);
         } finally {
             writingSince = 0;
             writing.unlock();
         }
     }
 
-    private void changeAlone(Change change) throws IOException {
+    private void changeLocked(Change change) throws IOException {
         IOException earlier = failure;
         if (earlier != null || closed) {
-            throw new IOException(closed ? "the log is closed" : "the log has failed before", earlier);
+            throw new IOException(closed ? "the log is closed" : "the log has already failed", earlier);
         }
         try {
             change.run();
@@ -531,10 +531,10 @@ public final class SegmentedLog implements AutoCloseable {
         if (!awaitWriter()) {
             closed = true;
             throw new IOException(
-                    String.format(Locale.ROOT, "a write to the raft log has not ended in %d s", WRITE_SECONDS));
+                    String.format(Locale.ROOT, "a write to the raft log has not completed in %d s", WRITE_SECONDS));
         }
         try {
-            closeAlone();
+            closeLocked();
         } finally {
             writing.unlock();
         }
@@ -549,7 +549,7 @@ public final class SegmentedLog implements AutoCloseable {
         }
     }
 
-    private void closeAlone() throws IOException {
+    private void closeLocked() throws IOException {
         if (closed) {
             return;
         }

@@ -137,11 +137,11 @@ class LogDamageTest {
 
         final List<byte[]> left = new ArrayList<>();
         private final Path file;
-        private byte[] device;
+        private byte[] durableBytes;
 
-        PowerCuts(Path file, byte[] device) {
+        PowerCuts(Path file, byte[] durableBytes) {
             this.file = file;
-            this.device = device;
+            this.durableBytes = durableBytes;
         }
 
         @Override
@@ -149,9 +149,9 @@ class LogDamageTest {
             byte[] written = content();
             for (int from = 0; from < written.length; from += SECTOR) {
                 int to = from + SECTOR;
-                if (!Arrays.equals(written, from, to, device, from, to)) {
+                if (!Arrays.equals(written, from, to, durableBytes, from, to)) {
                     byte[] torn = written.clone();
-                    System.arraycopy(device, from, torn, from, SECTOR);
+                    System.arraycopy(durableBytes, from, torn, from, SECTOR);
                     left.add(torn);
                 }
             }
@@ -159,7 +159,7 @@ class LogDamageTest {
 
         @Override
         public void synced(long nanos) {
-            device = content();
+            durableBytes = content();
         }
 
         private byte[] content() {
@@ -177,9 +177,9 @@ class LogDamageTest {
         Path killed = temp.resolve("crashed");
         Path file = segmentFiles(killed).get(0);
         // The process was killed before the fsync, so the last batch is only in the page cache.
-        byte[] device = Files.readAllBytes(file);
-        Arrays.fill(device, (int) last[0], (int) last[1], (byte) 0);
-        PowerCuts cuts = new PowerCuts(file, device);
+        byte[] durableBytes = Files.readAllBytes(file);
+        Arrays.fill(durableBytes, (int) last[0], (int) last[1], (byte) 0);
+        PowerCuts cuts = new PowerCuts(file, durableBytes);
         LogOptions options = new LogOptions(SEGMENT_BYTES, SEGMENT_BYTES, false, cuts);
         SegmentedLog.open(killed, options, false).close();
         assertThat(cuts.left).isNotEmpty();
@@ -339,14 +339,14 @@ class LogDamageTest {
 
     @Test
     void refusesWhenASegmentIsMissing() throws IOException {
-        int begun;
+        int activeSegmentId;
         try (SegmentedLog full = SegmentedLog.open(log, SMALL_DURABLE, false)) {
             append(full, 100, 1, 400);
-            begun = (int) full.active().id;
+            activeSegmentId = (int) full.active().id;
         }
         List<Path> files = segmentFiles(log);
-        assertThat(begun).isGreaterThanOrEqualTo(3);
-        for (int i = 1; i < begun; i++) {
+        assertThat(activeSegmentId).isGreaterThanOrEqualTo(3);
+        for (int i = 1; i < activeSegmentId; i++) {
             copy(log, copy);
             Files.delete(segmentFiles(copy).get(i));
             assertRefused(
@@ -358,7 +358,7 @@ class LogDamageTest {
         for (Path file : segmentFiles(copy)) {
             Files.delete(file);
         }
-        assertRefused("without any", "is missing");
+        assertRefused("no segments", "is missing");
     }
 
     @Test
@@ -420,7 +420,7 @@ class LogDamageTest {
         copy(log, copy);
         List<Path> files = segmentFiles(copy);
         Files.copy(files.get(0), files.get(1), StandardCopyOption.REPLACE_EXISTING);
-        assertRefused("swapped", "says that it is segment");
+        assertRefused("swapped", "header belongs to segment");
     }
 
     @Test
@@ -465,7 +465,7 @@ class LogDamageTest {
         try (SegmentedLog opened = open(copy)) {
             assertThat(opened.lastIndex()).isEqualTo(lastIndex);
             assertThat(Files.getLastModifiedTime(complete).toMillis())
-                    .as("its end may be in the page cache alone, and is written anew")
+                    .as("the tail is rewritten because it may be only in the page cache")
                     .isPositive();
             append(opened, lastIndex + 20, 1, 400);
         }
@@ -476,22 +476,22 @@ class LogDamageTest {
 
     @Test
     void refusesASegmentThatLostItsContent() throws IOException {
-        int begun;
+        int activeSegmentId;
         try (SegmentedLog full = open(log)) {
             append(full, 100, 1, 400);
-            begun = (int) full.active().id;
+            activeSegmentId = (int) full.active().id;
         }
-        assertThat(segmentFiles(log)).hasSize(begun + 1);
-        for (int i = 0; i < begun; i++) {
+        assertThat(segmentFiles(log)).hasSize(activeSegmentId + 1);
+        for (int i = 0; i < activeSegmentId; i++) {
             copy(log, copy);
             overwrite(segmentFiles(copy).get(i), Segment.HEADER_BYTES, new byte[SEGMENT_BYTES - Segment.HEADER_BYTES]);
             assertRefused("segment " + i, "the segment has lost its");
         }
     }
 
-    private void assertRefused(String what, String... messages) {
+    private void assertRefused(String description, String... messages) {
         assertThatThrownBy(() -> open(copy).close())
-                .as(what)
+                .as(description)
                 .isInstanceOf(LogDamagedException.class)
                 .hasMessageContainingAll(messages);
     }

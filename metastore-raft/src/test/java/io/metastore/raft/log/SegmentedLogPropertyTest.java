@@ -20,7 +20,7 @@ import net.jqwik.api.Tuple;
 /** Compares the log with a map after random sequences of changes and restarts. */
 class SegmentedLogPropertyTest {
 
-    private enum What {
+    private enum Action {
         APPEND,
         APPEND_LARGE,
         TRUNCATE_PREFIX,
@@ -30,19 +30,19 @@ class SegmentedLogPropertyTest {
         CRASH
     }
 
-    private record Step(What what, int amount) {}
+    private record Step(Action what, int amount) {}
 
     @Provide
     static Arbitrary<List<Step>> steps() {
-        Arbitrary<What> whats = Arbitraries.frequency(
-                Tuple.of(10, What.APPEND),
-                Tuple.of(2, What.APPEND_LARGE),
-                Tuple.of(3, What.TRUNCATE_PREFIX),
-                Tuple.of(3, What.TRUNCATE_SUFFIX),
-                Tuple.of(1, What.RESET),
-                Tuple.of(2, What.REOPEN),
-                Tuple.of(2, What.CRASH));
-        return Combinators.combine(whats, Arbitraries.integers().between(1, 40))
+        Arbitrary<Action> actions = Arbitraries.frequency(
+                Tuple.of(10, Action.APPEND),
+                Tuple.of(2, Action.APPEND_LARGE),
+                Tuple.of(3, Action.TRUNCATE_PREFIX),
+                Tuple.of(3, Action.TRUNCATE_SUFFIX),
+                Tuple.of(1, Action.RESET),
+                Tuple.of(2, Action.REOPEN),
+                Tuple.of(2, Action.CRASH));
+        return Combinators.combine(actions, Arbitraries.integers().between(1, 40))
                 .as(Step::new)
                 .list()
                 .ofMaxSize(40);

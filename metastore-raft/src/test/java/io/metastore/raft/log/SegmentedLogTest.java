@@ -161,7 +161,7 @@ class SegmentedLogTest {
             append(log, 150, 1, 400);
             assertHolds(log, 80, 150, 1, 400);
         }
-        assertThat(fileKeys()).as("inodes of then and now").containsAnyElementsOf(files);
+        assertThat(fileKeys()).as("inodes are reused").containsAnyElementsOf(files);
         assertThat(segmentFiles(dir).get(0).getFileName().toString()).isGreaterThan("0000000000000002.log");
         try (SegmentedLog log = open(dir)) {
             assertHolds(log, 80, 150, 1, 400);
@@ -236,8 +236,8 @@ class SegmentedLogTest {
         SegmentedLog log = open(dir);
         append(log, 5, 1, 100);
         assertThatThrownBy(() -> log.append(7, List.of(record(7, 1, 100)))).hasMessageContaining("cannot follow");
-        assertThatThrownBy(() -> log.append(6, List.of(record(6, 1, 100)))).hasMessageContaining("failed before");
-        assertThatThrownBy(() -> log.truncateSuffix(3)).hasMessageContaining("failed before");
+        assertThatThrownBy(() -> log.append(6, List.of(record(6, 1, 100)))).hasMessageContaining("already failed");
+        assertThatThrownBy(() -> log.truncateSuffix(3)).hasMessageContaining("already failed");
         log.close();
         try (SegmentedLog reopened = open(dir)) {
             assertHolds(reopened, 1, 5, 1, 100);
@@ -363,7 +363,7 @@ class SegmentedLogTest {
     /** Blocks an append between its write and its fsync. */
     private static final class SlowDisk implements LogObserver {
         final CountDownLatch written = new CountDownLatch(1);
-        final CountDownLatch goOn = new CountDownLatch(1);
+        final CountDownLatch resume = new CountDownLatch(1);
         volatile boolean slow;
 
         @Override
@@ -371,7 +371,7 @@ class SegmentedLogTest {
             if (slow) {
                 written.countDown();
                 try {
-                    goOn.await();
+                    resume.await();
                 } catch (InterruptedException e) {
                     throw new AssertionError(e);
                 }
@@ -394,7 +394,7 @@ class SegmentedLogTest {
 
         CompletableFuture<Void> closed = inBackground(log::close);
         assertThatThrownBy(() -> closed.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
-        disk.goOn.countDown();
+        disk.resume.countDown();
         appended.get(10, TimeUnit.SECONDS);
         closed.get(10, TimeUnit.SECONDS);
 
@@ -413,9 +413,9 @@ class SegmentedLogTest {
         disk.written.await();
 
         Thread.currentThread().interrupt(); // so that close does not wait
-        assertThatThrownBy(log::close).hasMessageContaining("has not ended");
+        assertThatThrownBy(log::close).hasMessageContaining("has not completed");
         assertThat(Thread.interrupted()).isTrue();
-        disk.goOn.countDown();
+        disk.resume.countDown();
         appended.get(10, TimeUnit.SECONDS);
 
         assertThatThrownBy(() -> append(log, 7, 1, 100)).hasMessageContaining("closed");
@@ -434,9 +434,9 @@ class SegmentedLogTest {
 
         append(log, 6, 1, 100);
         next.get(10, TimeUnit.SECONDS);
-        assertThat(another).as("an entry in place of the one that is there").isNotDone();
+        assertThat(another).as("wait for an entry that replaces the stored one").isNotDone();
         log.close();
-        assertThatThrownBy(() -> another.get(10, TimeUnit.SECONDS)).hasMessageContaining("did not get into the log");
+        assertThatThrownBy(() -> another.get(10, TimeUnit.SECONDS)).hasMessageContaining("was not written to the log");
     }
 
     /** A deposed leader can leave such an entry, and the next leader may commit one of an older term at that index. */
@@ -446,12 +446,12 @@ class SegmentedLogTest {
             append(log, 5, 1, 100);
             append(log, 6, 3, 100);
             log.awaitDurable(5, 1);
-            CompletableFuture<Void> agreed = inBackground(() -> log.awaitDurable(6, 2));
-            assertThatThrownBy(() -> agreed.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            CompletableFuture<Void> durableWait = inBackground(() -> log.awaitDurable(6, 2));
+            assertThatThrownBy(() -> durableWait.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
 
             log.truncateSuffix(5);
             append(log, 6, 2, 100);
-            agreed.get(10, TimeUnit.SECONDS);
+            durableWait.get(10, TimeUnit.SECONDS);
         }
     }
 

@@ -167,9 +167,9 @@ public sealed interface AuthChange {
     record RevokeRole(AuthUserRevokeRoleRequest request) implements AuthChange {
         @Override
         public @Nullable EtcdError applyTo(AuthEdit edit) {
-            boolean isRootsOwn =
+            boolean isRootRoleOfRootUser =
                     request.getName().equals(Names.ROOT) && request.getRole().equals(Names.ROOT);
-            if (edit.before().enabled() && isRootsOwn) {
+            if (edit.before().enabled() && isRootRoleOfRootUser) {
                 return EtcdError.INVALID_AUTH_MGMT;
             }
             User user = edit.before().users().get(request.getName());

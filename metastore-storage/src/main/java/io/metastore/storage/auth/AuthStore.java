@@ -186,8 +186,8 @@ public final class AuthStore {
                     default -> throw new EngineException("unknown record of kind " + key[0] + " in the auth family");
                 }
             }
-        } catch (InvalidProtocolBufferException damaged) {
-            throw new EngineException("corrupt record in the auth family", damaged);
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new EngineException("corrupt record in the auth family", corrupt);
         }
         now = new AuthState(enabled, revision, users, roles);
         listeners.forEach(AuthListener::allLoggedOut);

@@ -34,7 +34,7 @@ public final class Backup implements AutoCloseable {
     private final EngineSnapshot state;
     private final BoltStream file;
     private final long appliedIndex;
-    private boolean largerThanItsAccount;
+    private boolean exceedsTrackedSize;
     private Runnable onClose = () -> {};
 
     private Backup(EngineSnapshot state, BoltStream file, long appliedIndex) {
@@ -79,7 +79,7 @@ public final class Backup implements AutoCloseable {
         try {
             return file.read(target);
         } catch (BoltSizeException more) {
-            largerThanItsAccount = true;
+            exceedsTrackedSize = true;
             throw more;
         }
     }
@@ -88,7 +88,7 @@ public final class Backup implements AutoCloseable {
      * Whether a read failed because the data exceeded the tracked size.
      */
     public boolean isLargerThanItsAccount() {
-        return largerThanItsAccount;
+        return exceedsTrackedSize;
     }
 
     /**

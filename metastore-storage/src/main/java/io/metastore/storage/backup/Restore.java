@@ -32,7 +32,7 @@ import java.util.function.LongConsumer;
  * etcdutl/snapshot/v3_snapshot.go).
  */
 public final class Restore {
-    private static final int LEASES_AT_ONCE = 1 << 14;
+    private static final int LEASES_PER_BATCH = 1 << 14;
 
     private final KvEngine engine;
     private final Lessor lessor;
@@ -136,7 +136,7 @@ public final class Restore {
         private final AlarmStore alarms = new AlarmStore(engine);
         private String bucket = "";
         private long bytes;
-        private long told;
+        private long reportedBytes;
         private int inBatch;
 
         @Override
@@ -148,13 +148,13 @@ public final class Restore {
         public void entry(byte[] key, byte[] value) throws IOException {
             try {
                 take(key, value);
-            } catch (RuntimeException | InvalidProtocolBufferException damaged) {
+            } catch (RuntimeException | InvalidProtocolBufferException corrupt) {
                 throw new DamagedSnapshotException(
-                        String.format(Locale.ROOT, "bucket %s: %s", bucket, damaged.getMessage()), damaged);
+                        String.format(Locale.ROOT, "bucket %s: %s", bucket, corrupt.getMessage()), corrupt);
             }
             bytes += key.length + value.length;
-            if (bytes - told >= PROGRESS_STEP) {
-                told = bytes;
+            if (bytes - reportedBytes >= PROGRESS_STEP) {
+                reportedBytes = bytes;
                 progress.accept(bytes);
             }
         }
@@ -164,7 +164,7 @@ public final class Restore {
                 case EtcdSchema.KEY -> change(key, value);
                 case EtcdSchema.LEASE -> {
                     lessor.grant(batch, Lease.decode(value));
-                    flushNowAndThen();
+                    flushIfBatchFull();
                 }
                 case EtcdSchema.ALARM -> {
                     AlarmMember alarm = AlarmMember.parseFrom(key);
@@ -190,8 +190,8 @@ public final class Restore {
             }
         }
 
-        private void flushNowAndThen() {
-            if (++inBatch == LEASES_AT_ONCE) {
+        private void flushIfBatchFull() {
+            if (++inBatch == LEASES_PER_BATCH) {
                 inBatch = 0;
                 write();
             }

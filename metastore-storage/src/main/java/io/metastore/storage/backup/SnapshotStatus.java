@@ -76,9 +76,9 @@ public record SnapshotStatus(int hash, long revision, int totalKeys, long totalB
                 } else {
                     live.remove(of);
                 }
-            } catch (InvalidProtocolBufferException damaged) {
+            } catch (InvalidProtocolBufferException corrupt) {
                 throw new DamagedSnapshotException(
-                        String.format(Locale.ROOT, "the record at revision %d is malformed", revision), damaged);
+                        String.format(Locale.ROOT, "the record at revision %d is malformed", revision), corrupt);
             }
         }
     }

@@ -62,7 +62,7 @@ final class TableEntries implements BoltEntries {
     private Map.Entry<byte[], byte[]> entry() {
         Map.Entry<byte[], byte[]> entry = at;
         if (entry == null) {
-            throw new IllegalStateException("not begun");
+            throw new IllegalStateException("the cursor is not at an entry");
         }
         return entry;
     }

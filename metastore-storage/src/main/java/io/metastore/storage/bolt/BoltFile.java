@@ -14,7 +14,7 @@ import java.util.Locale;
  * {@link BoltException}. Not thread-safe.
  */
 public final class BoltFile implements AutoCloseable {
-    private static final int LEAST_PAGE_BYTES = 1 << 10;
+    private static final int MIN_PAGE_BYTES = 1 << 10;
     private static final int PAGE_SIZES = 7;
 
     private final FileChannel channel;
@@ -76,7 +76,7 @@ public final class BoltFile implements AutoCloseable {
         long named = header.getLong();
         long more = Integer.toUnsignedLong(header.getInt(BoltFormat.HEADER_BYTES - Integer.BYTES));
         if (named != id) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: says that it is page %d", id, named));
+            throw new BoltException(String.format(Locale.ROOT, "page %d: header has page ID %d", id, named));
         }
         if (id + more >= meta.pages()) {
             throw new BoltException(String.format(Locale.ROOT, "page %d: out of bounds: %d", id + more, meta.pages()));
@@ -127,17 +127,17 @@ public final class BoltFile implements AutoCloseable {
         try {
             first = metaAt(channel, 0);
             wrong = null;
-        } catch (BoltException damaged) {
-            wrong = damaged;
+        } catch (BoltException corrupt) {
+            wrong = corrupt;
         }
         for (int i = 0; i < PAGE_SIZES; i++) {
-            int pageBytes = first == null ? LEAST_PAGE_BYTES << i : first.pageBytes();
+            int pageBytes = first == null ? MIN_PAGE_BYTES << i : first.pageBytes();
             try {
                 BoltMeta second = metaAt(channel, pageBytes);
                 if (second.pageBytes() == pageBytes) {
                     return first == null || second.txid() > first.txid() ? second : first;
                 }
-            } catch (BoltException damagedToo) {
+            } catch (BoltException alsoCorrupt) {
                 // Fall back to another meta page, if any is valid.
             }
         }

@@ -8,7 +8,7 @@ import java.util.Locale;
  * The contents of a meta page. Of the two, the valid one with the higher txid is used.
  */
 record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, long txid) {
-    private static final int LEAST_PAGE_BYTES = 512;
+    private static final int MIN_PAGE_BYTES = 512;
     private static final int MAX_PAGE_BYTES = 64 << 10;
 
     /**
@@ -38,7 +38,7 @@ record BoltMeta(int pageBytes, long rootPage, long freelistPage, long pages, lon
         if (in.getLong() != BoltFormat.fnv(page, BoltFormat.HEADER_BYTES, BoltFormat.CHECKED_META_BYTES)) {
             throw new BoltException("checksum error");
         }
-        if (pageBytes < LEAST_PAGE_BYTES || pageBytes > MAX_PAGE_BYTES || Integer.bitCount(pageBytes) != 1) {
+        if (pageBytes < MIN_PAGE_BYTES || pageBytes > MAX_PAGE_BYTES || Integer.bitCount(pageBytes) != 1) {
             throw new BoltException(String.format(Locale.ROOT, "invalid database: pages of %d bytes", pageBytes));
         }
         return new BoltMeta(pageBytes, rootPage, freelistPage, pages, txid);

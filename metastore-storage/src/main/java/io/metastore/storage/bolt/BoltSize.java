@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  */
 public record BoltSize(long bytes, int longestKey) {
     /** Keeps padding below 1%. bbolt splits a leaf into small pages when it first modifies it. */
-    private static final long LEAST_LEAF_BYTES = 512 << 10;
+    private static final long MIN_LEAF_BYTES = 512 << 10;
     /** Below {@link BoltFormat#COUNT_FOLLOWS}, so that one branch page can reference all leaves. */
     private static final long MAX_LEAVES = 50_000;
 
@@ -36,7 +36,7 @@ public record BoltSize(long bytes, int longestKey) {
 
     /** The minimum size of every leaf but the last. */
     long leafBytes() {
-        return Math.max(LEAST_LEAF_BYTES, bytes / MAX_LEAVES);
+        return Math.max(MIN_LEAF_BYTES, bytes / MAX_LEAVES);
     }
 
     /** The number of pages up to the end of a non-final leaf that ends at this byte offset of the entries. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TreeWalk {
     /** Deeper than the tree of any file that fits a disk. */
-    private static final int MOST_LEVELS = 40;
+    private static final int MAX_LEVELS = 40;
 
     private final BoltFile file;
     private final BitSet seen;
@@ -44,8 +44,8 @@ final class TreeWalk {
     }
 
     private void walk(BoltPage page, Bounds bounds, int level, Leaves leaves) throws IOException {
-        if (level == MOST_LEVELS) {
-            throw new BoltException(String.format(Locale.ROOT, "page %d: more than %d levels", page.id(), MOST_LEVELS));
+        if (level == MAX_LEVELS) {
+            throw new BoltException(String.format(Locale.ROOT, "page %d: more than %d levels", page.id(), MAX_LEVELS));
         }
         byte[] previous = null;
         for (int i = 0; i < page.count(); i++) {

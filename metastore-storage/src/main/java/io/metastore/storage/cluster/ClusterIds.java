@@ -40,8 +40,8 @@ public final class ClusterIds {
         try {
             return ByteBuffer.wrap(MessageDigest.getInstance("SHA-1").digest(bytes))
                     .getLong();
-        } catch (NoSuchAlgorithmException everyJreHasIt) {
-            throw new IllegalStateException(everyJreHasIt);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
         }
     }
 }

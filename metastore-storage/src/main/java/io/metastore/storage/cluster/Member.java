@@ -61,8 +61,8 @@ public record Member(long id, String name, List<String> peerUrls, List<String> c
     static Member decode(byte[] stored) {
         try {
             return fromProto(io.metastore.api.rpc.Member.parseFrom(stored));
-        } catch (InvalidProtocolBufferException damaged) {
-            throw new IllegalStateException("a stored member is damaged", damaged);
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new IllegalStateException("a stored member is damaged", corrupt);
         }
     }
 

@@ -17,7 +17,7 @@ final class NativeHandleGuard {
     private static final int CLOSED = 1 << 31;
     private static final int EXCLUSIVE = 1 << 30;
     private static final int USERS = EXCLUSIVE - 1;
-    private static final long LOOK_NANOS = 100_000;
+    private static final long POLL_NANOS = 100_000;
 
     private final AtomicInteger state = new AtomicInteger();
     private final ReentrantLock lock = new ReentrantLock();
@@ -56,8 +56,8 @@ final class NativeHandleGuard {
     /**
      * Waits until there are no users, then blocks new ones. Returns false on timeout.
      */
-    boolean exclude(Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
+    boolean exclude(Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (!state.compareAndSet(0, EXCLUSIVE)) {
             if ((state.get() & CLOSED) != 0) {
                 throw new EngineClosedException();
@@ -65,7 +65,7 @@ final class NativeHandleGuard {
             if (deadline - System.nanoTime() <= 0) {
                 return false;
             }
-            LockSupport.parkNanos(this, LOOK_NANOS);
+            LockSupport.parkNanos(this, POLL_NANOS);
         }
         return true;
     }
@@ -87,8 +87,8 @@ final class NativeHandleGuard {
     /**
      * Also waits for an exclusive holder.
      */
-    boolean awaitNoUsers(Duration patience) {
-        long deadline = System.nanoTime() + patience.toNanos();
+    boolean awaitNoUsers(Duration timeout) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         lock.lock();
         try {
             while ((state.get() & ~CLOSED) != 0) {

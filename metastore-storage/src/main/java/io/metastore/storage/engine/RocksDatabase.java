@@ -53,7 +53,7 @@ final class RocksDatabase implements AutoCloseable {
     private static final long KIBIBYTE = 1 << 10;
     private static final long MEBIBYTE = 1 << 20;
     private static final long SMALL_ENGINE_BYTES = 128 * MEBIBYTE;
-    private static final long LEAST_SHARD_BYTES = 32 * MEBIBYTE;
+    private static final long MIN_SHARD_BYTES = 32 * MEBIBYTE;
     /** RocksDB's own bound. */
     private static final int MAX_SHARD_BITS = 6;
     /** The share of a memtable for its Bloom filter: ten bits per key with 64-byte records. Few are smaller. */
@@ -180,13 +180,13 @@ final class RocksDatabase implements AutoCloseable {
             LOG.warn("not enough disk space to rewrite blob files neededBytes={} freeBytes={}", needed, freeBytes);
             return;
         }
-        BottommostLevelCompaction usual = compactions.bottommostLevelCompaction();
+        BottommostLevelCompaction previousSetting = compactions.bottommostLevelCompaction();
         try {
             setBlobAgeCutoff(family, 1);
             compactions.setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
             db.compactRange(family, null, null, compactions);
         } finally {
-            compactions.setBottommostLevelCompaction(usual);
+            compactions.setBottommostLevelCompaction(previousSetting);
             setBlobAgeCutoff(family, BLOB_AGE_CUTOFF);
         }
     }
@@ -224,7 +224,7 @@ final class RocksDatabase implements AutoCloseable {
      */
     static int shardBits(long cacheBytes) {
         int bits = 0;
-        while (bits < MAX_SHARD_BITS && cacheBytes >> (bits + 1) >= LEAST_SHARD_BYTES) {
+        while (bits < MAX_SHARD_BITS && cacheBytes >> (bits + 1) >= MIN_SHARD_BYTES) {
             bits++;
         }
         return bits;

@@ -40,7 +40,7 @@ public final class RocksEngine implements KvEngine {
     /** The open snapshots. */
     private final Set<RocksSnapshot> snapshots = ConcurrentHashMap.newKeySet();
 
-    private final AtomicReference<@Nullable Consumer<EngineException>> onDamage = new AtomicReference<>();
+    private final AtomicReference<@Nullable Consumer<EngineException>> corruptionListener = new AtomicReference<>();
 
     private volatile boolean abandoned;
 
@@ -325,7 +325,7 @@ public final class RocksEngine implements KvEngine {
 
     @Override
     public void onDamage(Consumer<EngineException> listener) {
-        onDamage.set(listener);
+        corruptionListener.set(listener);
     }
 
     NativeHandleGuard guard() {
@@ -375,16 +375,16 @@ public final class RocksEngine implements KvEngine {
         }
     }
 
-    private EngineException failed(String what, RocksDBException failure) {
+    private EngineException failed(String operation, RocksDBException failure) {
         return new EngineException(
-                String.format(Locale.ROOT, "%s: %s failed: %s", directory, what, failure.getMessage()), failure);
+                String.format(Locale.ROOT, "%s: %s failed: %s", directory, operation, failure.getMessage()), failure);
     }
 
     /** Returns the exception for a failed read. On corruption or a disk error, it first notifies the listener. */
     EngineException unread(RocksDBException failure) {
         EngineException thrown = failed("read", failure);
-        if (isDamage(failure)) {
-            Consumer<EngineException> listener = onDamage.getAndSet(null);
+        if (isCorruption(failure)) {
+            Consumer<EngineException> listener = corruptionListener.getAndSet(null);
             if (listener != null) {
                 listener.accept(thrown);
             }
@@ -392,7 +392,7 @@ public final class RocksEngine implements KvEngine {
         return thrown;
     }
 
-    private static boolean isDamage(RocksDBException failure) {
+    private static boolean isCorruption(RocksDBException failure) {
         Status status = failure.getStatus();
         return status != null
                 && (status.getCode() == Status.Code.Corruption || status.getCode() == Status.Code.IOError);

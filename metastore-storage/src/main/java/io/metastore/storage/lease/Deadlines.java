@@ -20,7 +20,7 @@ final class Deadlines<T> {
 
     private final PriorityQueue<Node<T>> heap =
             new PriorityQueue<>(Comparator.comparingLong((Node<T> node) -> node.at));
-    private int living;
+    private int liveCount;
 
     /** A timer, which has at most one live node in the heap. */
     static final class Timer<T> {
@@ -63,7 +63,7 @@ final class Deadlines<T> {
         timer.deadline = deadline;
         Node<T> queued = timer.node;
         if (queued == null) {
-            living++;
+            liveCount++;
             queue(timer);
         } else if (deadline < queued.at) {
             queue(timer);
@@ -74,7 +74,7 @@ final class Deadlines<T> {
     void cancel(Timer<T> timer) {
         if (timer.node != null) {
             timer.node = null;
-            living--;
+            liveCount--;
             dropDeadNodes();
         }
     }
@@ -98,7 +98,7 @@ final class Deadlines<T> {
                 queue(first.timer);
             } else {
                 first.timer.node = null;
-                living--;
+                liveCount--;
                 due.add(first.timer);
             }
         }
@@ -112,8 +112,8 @@ final class Deadlines<T> {
     long next() {
         int moves = MAX_MOVES;
         for (Node<T> first = heap.peek(); first != null; first = heap.peek()) {
-            boolean isRight = !first.isDead() && first.timer.deadline == first.at;
-            if (isRight || moves-- == 0) {
+            boolean isCurrent = !first.isDead() && first.timer.deadline == first.at;
+            if (isCurrent || moves-- == 0) {
                 return first.at;
             }
             heap.poll();
@@ -131,11 +131,11 @@ final class Deadlines<T> {
             }
         }
         heap.clear();
-        living = 0;
+        liveCount = 0;
     }
 
     int size() {
-        return living;
+        return liveCount;
     }
 
     int nodes() {
@@ -148,7 +148,7 @@ final class Deadlines<T> {
     }
 
     private void dropDeadNodes() {
-        if (heap.size() - living > Math.max(living, DEAD_NODES_TOLERATED)) {
+        if (heap.size() - liveCount > Math.max(liveCount, DEAD_NODES_TOLERATED)) {
             heap.removeIf(Node::isDead); // one pass, then heapified
         }
     }

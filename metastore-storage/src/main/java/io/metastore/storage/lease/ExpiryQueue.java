@@ -64,7 +64,7 @@ public final class ExpiryQueue implements LeaseListener {
         private boolean expiring;
         // Whether a checkpoint was proposed that no later renewal has cleared.
         private boolean checkpointed;
-        private @Nullable CompletableFuture<Boolean> gone;
+        private @Nullable CompletableFuture<Boolean> revocation;
 
         Entry(Lease lease) {
             this.lease = lease;
@@ -106,7 +106,7 @@ public final class ExpiryQueue implements LeaseListener {
 
     @Override
     public void revoked(long id) {
-        CompletableFuture<Boolean> gone;
+        CompletableFuture<Boolean> revocation;
         synchronized (lock) {
             Entry entry = entries.remove(id);
             if (entry == null) {
@@ -114,10 +114,10 @@ public final class ExpiryQueue implements LeaseListener {
             }
             ends.cancel(entry.end);
             checkpoints.cancel(entry.checkpoint);
-            gone = entry.gone;
+            revocation = entry.revocation;
         }
-        if (gone != null) {
-            gone.complete(true);
+        if (revocation != null) {
+            revocation.complete(true);
         }
     }
 
@@ -136,7 +136,7 @@ public final class ExpiryQueue implements LeaseListener {
                 countAll(0);
             }
         }
-        waiting.forEach(gone -> gone.complete(false));
+        waiting.forEach(revocation -> revocation.complete(false));
     }
 
     /**
@@ -167,7 +167,7 @@ public final class ExpiryQueue implements LeaseListener {
             ends.clear();
             checkpoints.clear();
         }
-        waiting.forEach(gone -> gone.complete(false));
+        waiting.forEach(revocation -> revocation.complete(false));
     }
 
     public boolean isPrimary() {
@@ -187,10 +187,10 @@ public final class ExpiryQueue implements LeaseListener {
             }
             long now = now();
             if (entry.expiring || entry.deadline <= now) {
-                if (entry.gone == null) {
-                    entry.gone = new CompletableFuture<>();
+                if (entry.revocation == null) {
+                    entry.revocation = new CompletableFuture<>();
                 }
-                return new Renewal.Expiring(entry.gone);
+                return new Renewal.Expiring(entry.revocation);
             }
             count(entry, after(now, entry.lease.ttlSeconds()));
             return new Renewal.Renewed(entry.lease.ttlSeconds(), entry.checkpointed);
@@ -324,9 +324,9 @@ public final class ExpiryQueue implements LeaseListener {
     private List<CompletableFuture<Boolean>> takeWaiting() {
         List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
         for (Entry entry : entries.values()) {
-            if (entry.gone != null) {
-                waiting.add(entry.gone);
-                entry.gone = null;
+            if (entry.revocation != null) {
+                waiting.add(entry.revocation);
+                entry.revocation = null;
             }
         }
         return waiting;

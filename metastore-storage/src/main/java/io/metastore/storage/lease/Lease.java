@@ -78,8 +78,8 @@ public record Lease(long id, long ttlSeconds, long remainingSeconds) {
                 }
             }
             return new Lease(id, ttl, remaining);
-        } catch (IOException | IllegalArgumentException damaged) {
-            throw new IllegalStateException("a stored lease is damaged", damaged);
+        } catch (IOException | IllegalArgumentException corrupt) {
+            throw new IllegalStateException("a stored lease is damaged", corrupt);
         }
     }
 }

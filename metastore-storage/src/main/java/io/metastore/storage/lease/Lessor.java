@@ -35,7 +35,7 @@ public final class Lessor {
 
     // The open batch's changes, with an empty value for a revoked lease. Confined to the apply thread.
     private final Map<Long, Optional<Lease>> changes = new HashMap<>();
-    private final List<Consumer<LeaseListener>> news = new ArrayList<>();
+    private final List<Consumer<LeaseListener>> notifications = new ArrayList<>();
     private final LeaseKeys keys;
 
     public Lessor(KvEngine engine) {
@@ -149,7 +149,7 @@ public final class Lessor {
 
     public void grant(EngineBatch batch, Lease lease) {
         put(batch, lease);
-        news.add(listener -> listener.granted(lease));
+        notifications.add(listener -> listener.granted(lease));
     }
 
     /**
@@ -159,7 +159,7 @@ public final class Lessor {
         findNow(id).ifPresent(lease -> {
             Lease checkpointed = lease.withRemaining(remainingSeconds);
             put(batch, checkpointed);
-            news.add(listener -> listener.checkpointed(checkpointed));
+            notifications.add(listener -> listener.checkpointed(checkpointed));
         });
     }
 
@@ -170,7 +170,7 @@ public final class Lessor {
         assert !keys.attached(id).hasNext() : "lease " + id + " still has keys";
         batch.delete(Bucket.LEASE, LeaseKeys.idBytes(id));
         changes.put(id, Optional.empty());
-        news.add(listener -> listener.revoked(id));
+        notifications.add(listener -> listener.revoked(id));
     }
 
     public void attach(EngineBatch batch, long id, Key key) {
@@ -193,7 +193,7 @@ public final class Lessor {
      */
     public void publish() {
         keys.forgetChanges();
-        if (news.isEmpty()) {
+        if (notifications.isEmpty()) {
             return;
         }
         changes.forEach((id, lease) -> {
@@ -205,9 +205,9 @@ public final class Lessor {
         });
         changes.clear();
         for (LeaseListener listener : listeners) {
-            news.forEach(told -> told.accept(listener));
+            notifications.forEach(notification -> notification.accept(listener));
         }
-        news.clear();
+        notifications.clear();
     }
 
     /**
@@ -216,7 +216,7 @@ public final class Lessor {
     public void reload() {
         keys.forgetChanges();
         changes.clear();
-        news.clear();
+        notifications.clear();
         leases.clear();
         load();
         Collection<Lease> now = all();

@@ -32,7 +32,7 @@ public final class Compactor implements AutoCloseable {
      * Erasing this many records triggers a flush. The engine drops deleted records only from files, and until then
      * every scan must skip them.
      */
-    private static final long MANY_ERASED = 20_000;
+    private static final long MIN_ERASED_FOR_FLUSH = 20_000;
 
     private final StoreState store;
     private final Hashes hashes;
@@ -64,7 +64,7 @@ public final class Compactor implements AutoCloseable {
         lock.lock();
         try {
             if (thread != null || closed) {
-                throw new IllegalStateException("started before");
+                throw new IllegalStateException("the compactor is already started or closed");
             }
             thread = new Thread(this::work, "compact");
             thread.setDaemon(true);
@@ -189,7 +189,7 @@ public final class Compactor implements AutoCloseable {
             }
             isDone = slice(erasure);
         }
-        if (erasure.erased() >= MANY_ERASED && pause(job)) {
+        if (erasure.erased() >= MIN_ERASED_FOR_FLUSH && pause(job)) {
             flush();
         }
         observer.finished(System.nanoTime() - start, erasure.erased());
@@ -325,11 +325,11 @@ public final class Compactor implements AutoCloseable {
             // Resume an interrupted job with its original target revision. It leaves the tombstones at that revision,
             // so a later compaction must start there, as a separate job.
             long[] erasing = Meta.ERASING.read(store.engine(), 0, 0, scheduled);
-            long begun = erasing.length < 3 ? scheduled : erasing[2];
+            long startedRevision = erasing.length < 3 ? scheduled : erasing[2];
             // Skip the hash, because records may have been erased before the restart.
-            jobs.add(new Job(finished, begun, false));
-            if (begun < scheduled) {
-                jobs.add(new Job(begun, scheduled, false));
+            jobs.add(new Job(finished, startedRevision, false));
+            if (startedRevision < scheduled) {
+                jobs.add(new Job(startedRevision, scheduled, false));
             }
         }
     }

@@ -164,9 +164,9 @@ public final class HistoryImport {
         KeyValue parsed;
         try {
             parsed = KeyValue.parseFrom(keyValue);
-        } catch (InvalidProtocolBufferException damaged) {
+        } catch (InvalidProtocolBufferException corrupt) {
             throw new IllegalArgumentException(
-                    String.format(Locale.ROOT, "the record at revision %d is malformed", main), damaged);
+                    String.format(Locale.ROOT, "the record at revision %d is malformed", main), corrupt);
         }
         boolean isPlausible = tombstone
                 ? parsed.getVersion() == 0

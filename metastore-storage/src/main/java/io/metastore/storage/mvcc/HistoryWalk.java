@@ -23,7 +23,7 @@ public final class HistoryWalk implements AutoCloseable {
     /**
      * Records between pauses, which take tens of milliseconds to read.
      */
-    private static final int RECORDS_AT_ONCE = 1 << 14;
+    private static final int RECORDS_BETWEEN_PAUSES = 1 << 14;
 
     private final EngineReader engine;
     private final long firstRevision;
@@ -33,7 +33,7 @@ public final class HistoryWalk implements AutoCloseable {
     private int sincePause;
 
     // The current record.
-    private boolean begun;
+    private boolean started;
     private long main;
     private long sub;
     private boolean tombstone;
@@ -61,7 +61,7 @@ public final class HistoryWalk implements AutoCloseable {
     }
 
     public boolean next() {
-        if (sincePause++ == RECORDS_AT_ONCE) {
+        if (sincePause++ == RECORDS_BETWEEN_PAUSES) {
             pause();
         }
         Cursor open = cursor;
@@ -82,7 +82,7 @@ public final class HistoryWalk implements AutoCloseable {
         sub = record.sub();
         tombstone = record.tombstone();
         keyValueLength = record.keyValueBytes();
-        begun = true;
+        started = true;
         return true;
     }
 
@@ -139,7 +139,7 @@ public final class HistoryWalk implements AutoCloseable {
     }
 
     private byte[] resumeKey() {
-        if (!begun) {
+        if (!started) {
             return History.key(firstRevision, 0);
         }
         byte[] key = History.key(main, sub);

@@ -123,8 +123,8 @@ public final class PrefixReader {
             }
         }
         boolean allMixed = mixed <= maxBlocks;
-        int everyMixed = allMixed ? 1 : stride(mixed, maxBlocks);
-        int everyWhole = stride(whole, maxBlocks);
+        int mixedStride = allMixed ? 1 : stride(mixed, maxBlocks);
+        int wholeStride = stride(whole, maxBlocks);
         BitSet chosen = new BitSet(levels.length);
         int mixedSeen = 0;
         int wholeSeen = 0;
@@ -135,10 +135,10 @@ public final class PrefixReader {
                 continue;
             }
             if (levels[block] < query.depth()) {
-                chosen.set(block, mixedSeen++ % everyMixed == 0);
+                chosen.set(block, mixedSeen++ % mixedStride == 0);
             } else {
                 // Also scan the first block after a boundary, which adds at most one block per boundary.
-                chosen.set(block, wholeSeen++ % everyWhole == 0 || (allMixed && afterBoundary));
+                chosen.set(block, wholeSeen++ % wholeStride == 0 || (allMixed && afterBoundary));
                 afterBoundary = false;
             }
         }

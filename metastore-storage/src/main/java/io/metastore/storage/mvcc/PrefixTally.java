@@ -59,9 +59,9 @@ final class PrefixTally {
         readBytes += bytes;
     }
 
-    /** Counts unscanned keys, which all share the first {@code levels} prefixes of {@code like}. */
-    void unread(byte[] like, int levels, long count) {
-        Node node = enter(like, Math.min(levels, query.ends(like, ends)));
+    /** Counts unscanned keys, which all share the first {@code levels} prefixes of {@code sampleKey}. */
+    void unread(byte[] sampleKey, int levels, long count) {
+        Node node = enter(sampleKey, Math.min(levels, query.ends(sampleKey, ends)));
         node.keys += count;
         node.unreadKeys += count;
     }

@@ -26,7 +26,7 @@ public final class CommandAccess {
     private final AuthState auth;
     private final Caller caller;
     private final LongFunction<? extends Iterable<Key>> keysOfLease;
-    private final LongFunction<List<Key>> endsOfLease;
+    private final LongFunction<List<Key>> firstAndLastKeyOfLease;
 
     /**
      * @param keysOfLease the keys attached to a lease; queried only if the caller lacks access to
@@ -39,18 +39,18 @@ public final class CommandAccess {
     /**
      * Creates a check that need not load the keys of a lease.
      *
-     * @param endsOfLease the first and last attached key, found without a scan; a lease may have
+     * @param firstAndLastKeyOfLease the first and last attached key, found without a scan; a lease may have
      * very many keys, and these two usually decide the check
      */
     public CommandAccess(
             AuthState auth,
             Caller caller,
             LongFunction<? extends Iterable<Key>> keysOfLease,
-            LongFunction<List<Key>> endsOfLease) {
+            LongFunction<List<Key>> firstAndLastKeyOfLease) {
         this.auth = auth;
         this.caller = caller;
         this.keysOfLease = keysOfLease;
-        this.endsOfLease = endsOfLease;
+        this.firstAndLastKeyOfLease = firstAndLastKeyOfLease;
     }
 
     /**
@@ -153,7 +153,7 @@ public final class CommandAccess {
         if (auth.refusalToAdminister(caller) == null) {
             return null;
         }
-        List<Key> ends = endsOfLease.apply(lease);
+        List<Key> ends = firstAndLastKeyOfLease.apply(lease);
         EtcdError refusal = refusalToWriteEach(ends);
         if (refusal != null || mayWriteAllBetween(ends)) {
             return refusal;

@@ -142,7 +142,7 @@ public final class CommandCodec {
             if (tag != FORMAT_TAG || in.readUInt32() != FORMAT || !in.isAtEnd()) {
                 return null;
             }
-        } catch (IOException damaged) {
+        } catch (IOException corrupt) {
             return null;
         }
         return new EntryCommands(origin.memberId(), origin.sequence(), commands);
@@ -199,9 +199,9 @@ public final class CommandCodec {
     private static LogEntry parse(ByteBuffer entry) {
         try {
             return LogEntry.parseFrom(inputOf(entry));
-        } catch (IOException damaged) {
+        } catch (IOException corrupt) {
             throw new UnreadableEntryException(
-                    String.format(Locale.ROOT, "cannot parse a log entry of %d bytes", entry.remaining()), damaged);
+                    String.format(Locale.ROOT, "cannot parse a log entry of %d bytes", entry.remaining()), corrupt);
         }
     }
 
@@ -288,14 +288,14 @@ public final class CommandCodec {
     }
 
     private static Command commandOf(LogCommand command) {
-        Command what = plainCommandOf(command);
+        Command unwrapped = plainCommandOf(command);
         return command.hasCaller()
                 ? new Command.Asked(
                         new Caller(
                                 command.getCaller().getUser(),
                                 command.getCaller().getAuthRevision()),
-                        what)
-                : what;
+                        unwrapped)
+                : unwrapped;
     }
 
     private static Command plainCommandOf(LogCommand command) {

@@ -45,7 +45,7 @@ public final class DeletionBound {
     /**
      * Estimation stops at this multiple of the limit, because it runs on an event loop.
      */
-    private static final double MAX_NAMED = 64;
+    private static final double MAX_ESTIMATED_SHARE = 64;
 
     private final MvccStore store;
     private final double maxHeapBytes;
@@ -93,7 +93,7 @@ public final class DeletionBound {
      * Accumulates the branches of one request.
      */
     private final class Branches {
-        private double named;
+        private double estimatedShare;
 
         double share(TxnRequest txn) {
             return Math.max(share(txn.getSuccessList()), share(txn.getFailureList()));
@@ -102,12 +102,12 @@ public final class DeletionBound {
         private double share(List<RequestOp> ops) {
             double share = 0;
             for (RequestOp op : ops) {
-                if (named > MAX_NAMED) {
+                if (estimatedShare > MAX_ESTIMATED_SHARE) {
                     return Double.POSITIVE_INFINITY;
                 }
                 if (op.hasRequestDeleteRange()) {
                     double deleted = DeletionBound.this.share(op.getRequestDeleteRange());
-                    named += deleted;
+                    estimatedShare += deleted;
                     share += deleted;
                 } else if (op.hasRequestTxn()) {
                     share += share(op.getRequestTxn());

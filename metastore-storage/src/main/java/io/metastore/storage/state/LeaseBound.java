@@ -19,7 +19,7 @@ public final class LeaseBound {
     /**
      * A lower bound on each key's contribution to the tracked database size.
      */
-    private static final long LEAST_KEY_BYTES = 32;
+    private static final long MIN_KEY_BYTES = 32;
 
     private final Lessor leases;
     private final DbSize size;
@@ -41,7 +41,7 @@ public final class LeaseBound {
      */
     public boolean hasManyKeys(long lease) {
         long bytes = size.inUse();
-        boolean anyFits = deletions.share(new RangeSize(bytes / LEAST_KEY_BYTES, bytes)) <= 1;
+        boolean anyFits = deletions.share(new RangeSize(bytes / MIN_KEY_BYTES, bytes)) <= 1;
         return !anyFits && leases.sizeOf(lease, FEW_KEYS + 1).keys() > FEW_KEYS;
     }
 

@@ -56,7 +56,7 @@ public final class StateMachine implements AutoCloseable {
     /**
      * Set when the tracked database size proves wrong. Later backups then measure the size.
      */
-    private volatile boolean backupsMeasure;
+    private volatile boolean measureBackupSize;
 
     private volatile StateObserver observer = StateObserver.NONE;
 
@@ -355,11 +355,11 @@ public final class StateMachine implements AutoCloseable {
         long start = System.nanoTime();
         EngineSnapshot now = store.snapshot();
         AppliedMark mark = AppliedMark.read(now);
-        Backup backup = Backup.of(now, backupsMeasure, mark.index(), mark.term(), storageVersion);
+        Backup backup = Backup.of(now, measureBackupSize, mark.index(), mark.term(), storageVersion);
         openBackups.incrementAndGet();
         backup.onClose(() -> {
             openBackups.decrementAndGet();
-            backupsMeasure |= backup.isLargerThanItsAccount();
+            measureBackupSize |= backup.isLargerThanItsAccount();
             observer.backedUp(System.nanoTime() - start);
         });
         return backup;

@@ -49,10 +49,10 @@ public final class StateTxn {
     private final StandbySteps standby;
     private long index;
     private long term;
-    private final ResponseTooLargeException unwanted = new ResponseTooLargeException(1, 0);
+    private final ResponseTooLargeException responseNotNeeded = new ResponseTooLargeException(1, 0);
     private boolean responds = true;
     // Set if the current command's response is too large to build.
-    private @Nullable ResponseTooLargeException unanswerable;
+    private @Nullable ResponseTooLargeException responseFailure;
 
     StateTxn(
             WriteTxn keys,
@@ -73,7 +73,7 @@ public final class StateTxn {
     void begin(long entryIndex, long entryTerm) {
         index = entryIndex;
         term = entryTerm;
-        unanswerable = responds ? null : unwanted;
+        responseFailure = responds ? null : responseNotNeeded;
         keys.begin();
     }
 
@@ -117,8 +117,8 @@ public final class StateTxn {
     }
 
     Outcome applied(ResponseBody body) {
-        if (unanswerable != null) {
-            return new Outcome.Unanswered(unanswerable);
+        if (responseFailure != null) {
+            return new Outcome.Unanswered(responseFailure);
         }
         return new Outcome.Applied(keys.revision(), body);
     }
@@ -127,14 +127,14 @@ public final class StateTxn {
      * Builds part of the response. If this member lacks the memory, the command still proceeds,
      * because state changes must be deterministic.
      */
-    private ResponseBody answer(Supplier<ResponseBody> part) {
-        if (unanswerable != null) {
+    private ResponseBody buildResponse(Supplier<ResponseBody> part) {
+        if (responseFailure != null) {
             return ResponseBody.EMPTY;
         }
         try {
             return part.get();
         } catch (ResponseTooLargeException tooLarge) {
-            unanswerable = tooLarge;
+            responseFailure = tooLarge;
             return ResponseBody.EMPTY;
         }
     }
@@ -158,7 +158,7 @@ public final class StateTxn {
      * Executes a range operation of a transaction.
      */
     ResponseBody range(RangeRequest range) {
-        return answer(() -> keys.range(RangeQuery.fromRequest(range)).body());
+        return buildResponse(() -> keys.range(RangeQuery.fromRequest(range)).body());
     }
 
     /**
@@ -172,7 +172,7 @@ public final class StateTxn {
         ByteString valueBefore = put.getIgnoreValue() && before != null ? before.value() : ByteString.EMPTY;
         ByteString value = put.getIgnoreValue() ? valueBefore : put.getValue();
         long lease = put.getIgnoreLease() ? leaseBefore : put.getLease();
-        ResponseBody body = put.getPrevKv() ? answer(() -> previous(before)) : ResponseBody.EMPTY;
+        ResponseBody body = put.getPrevKv() ? buildResponse(() -> previous(before)) : ResponseBody.EMPTY;
 
         keys.put(key, value, lease);
         if (lease != leaseBefore) {
@@ -197,11 +197,11 @@ public final class StateTxn {
         KeyRange range = KeyRange.fromRequest(delete.getKey(), delete.getRangeEnd());
         long deleted = keys.deleteRange(range, head -> {
             detach(head.lease(), head.key());
-            if (delete.getPrevKv() && unanswerable == null) {
+            if (delete.getPrevKv() && responseFailure == null) {
                 body.addPrevious(head);
             }
         });
-        return deleted == 0 ? ResponseBody.EMPTY : answer(() -> body.build(deleted));
+        return deleted == 0 ? ResponseBody.EMPTY : buildResponse(() -> body.build(deleted));
     }
 
     void compact(long revision) {

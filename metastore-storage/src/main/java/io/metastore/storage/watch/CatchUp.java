@@ -41,7 +41,7 @@ final class CatchUp {
     private record Request(Watcher watcher, Lane lane, Interest interest, long from) {}
 
     /** Identifies watchers that receive the same events. */
-    private record Wanted(Interest interest, long from) {}
+    private record GroupKey(Interest interest, long from) {}
 
     private final WatchHistory history;
     private final int maxReplyBytes;
@@ -113,9 +113,9 @@ final class CatchUp {
                 return;
             }
             List<Request> requests = takeBelow(slice.next());
-            Map<Wanted, List<WatchEvent>> found = find(slice, requests);
+            Map<GroupKey, List<WatchEvent>> found = find(slice, requests);
             while (found == null) {
-                giveBackHalf(requests);
+                requeueSecondHalf(requests);
                 found = find(slice, requests);
             }
             serve(slice, requests, found);
@@ -165,7 +165,7 @@ final class CatchUp {
         Slice slice = new Slice(events, next);
         List<Request> covered =
                 requests.stream().takeWhile(request -> request.from() < next).toList();
-        Map<Wanted, List<WatchEvent>> found = covered.isEmpty() ? null : find(slice, covered);
+        Map<GroupKey, List<WatchEvent>> found = covered.isEmpty() ? null : find(slice, covered);
         if (found == null) {
             toScan.addAll(requests);
             return false;
@@ -187,7 +187,7 @@ final class CatchUp {
     }
 
     /** Requeues the second half of the requests, which a later scan in this round serves. */
-    private void giveBackHalf(List<Request> requests) {
+    private void requeueSecondHalf(List<Request> requests) {
         List<Request> later = requests.subList(requests.size() / 2, requests.size());
         for (int i = later.size() - 1; i >= 0; i--) {
             round.addFirst(later.get(i));
@@ -205,11 +205,11 @@ final class CatchUp {
         deliveries.forEach((lane, all) -> lane.deliver(all, () -> {}));
     }
 
-    private void serve(Slice slice, List<Request> requests, Map<Wanted, List<WatchEvent>> found) {
-        Map<Lane, Map<Wanted, List<Watcher>>> byLane = new LinkedHashMap<>();
+    private void serve(Slice slice, List<Request> requests, Map<GroupKey, List<WatchEvent>> found) {
+        Map<Lane, Map<GroupKey, List<Watcher>>> byLane = new LinkedHashMap<>();
         for (Request request : requests) {
             byLane.computeIfAbsent(request.lane(), lane -> new LinkedHashMap<>())
-                    .computeIfAbsent(new Wanted(request.interest(), request.from()), wanted -> new ArrayList<>())
+                    .computeIfAbsent(new GroupKey(request.interest(), request.from()), wanted -> new ArrayList<>())
                     .add(request.watcher());
         }
         byLane.forEach((lane, wanted) -> deliver(lane, wanted, found, slice.next()));
@@ -217,10 +217,10 @@ final class CatchUp {
 
     /** Each lane gets its own blocks. The encoded events in them are shared. */
     private void deliver(
-            Lane lane, Map<Wanted, List<Watcher>> watchers, Map<Wanted, List<WatchEvent>> found, long next) {
+            Lane lane, Map<GroupKey, List<Watcher>> watchers, Map<GroupKey, List<WatchEvent>> found, long next) {
         List<Delivery> deliveries = new ArrayList<>();
         long bytes = 0;
-        for (Map.Entry<Wanted, List<Watcher>> entry : watchers.entrySet()) {
+        for (Map.Entry<GroupKey, List<Watcher>> entry : watchers.entrySet()) {
             List<WatchEvent> events = found.getOrDefault(entry.getKey(), List.of());
             boolean prevKv = entry.getKey().interest().prevKv();
             List<Watcher> readers = entry.getValue();
@@ -247,11 +247,11 @@ final class CatchUp {
     }
 
     /** Matches events to requests. Returns null above the match limit; a few requests never exceed it. */
-    private @Nullable Map<Wanted, List<WatchEvent>> find(Slice slice, List<Request> requests) {
-        Map<Wanted, List<WatchEvent>> found = new HashMap<>();
-        WatcherIndex<Wanted> index = new WatcherIndex<>();
+    private @Nullable Map<GroupKey, List<WatchEvent>> find(Slice slice, List<Request> requests) {
+        Map<GroupKey, List<WatchEvent>> found = new HashMap<>();
+        WatcherIndex<GroupKey> index = new WatcherIndex<>();
         for (Request request : requests) {
-            Wanted wanted = new Wanted(request.interest(), request.from());
+            GroupKey wanted = new GroupKey(request.interest(), request.from());
             if (found.putIfAbsent(wanted, new ArrayList<>()) == null) {
                 index.add(wanted.interest().range(), wanted);
             }

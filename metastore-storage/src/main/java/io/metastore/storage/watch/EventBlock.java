@@ -16,7 +16,7 @@ final class EventBlock {
     /**
      * With this many readers, copying into one array is cheaper than many small writes per reader.
      */
-    private static final int READERS_WORTH_JOINING = 4;
+    private static final int MIN_READERS_TO_JOIN = 4;
 
     private final long firstRevision;
     private final long lastRevision;
@@ -100,7 +100,7 @@ final class EventBlock {
         for (byte[] event : encoded) {
             bytes += event.length;
         }
-        boolean join = readers >= READERS_WORTH_JOINING && encoded.length > 1;
+        boolean join = readers >= MIN_READERS_TO_JOIN && encoded.length > 1;
         long lastRevision = events.get(events.size() - 1).revision();
         return new EventBlock(events.get(0).revision(), lastRevision, encoded, bytes, join);
     }

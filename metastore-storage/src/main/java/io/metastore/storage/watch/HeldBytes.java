@@ -11,7 +11,7 @@ final class HeldBytes {
         this.max = max;
     }
 
-    boolean hasRoom() {
+    boolean hasCapacity() {
         return held.get() < max;
     }
 

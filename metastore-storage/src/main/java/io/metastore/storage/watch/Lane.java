@@ -153,7 +153,7 @@ final class Lane implements Runnable {
             skipTo(history.currentRevision());
         }
         flush();
-        answerProgress();
+        respondToProgressRequests();
     }
 
     private void take(Batch batch) {
@@ -222,23 +222,23 @@ final class Lane implements Runnable {
     }
 
     private void offerMatched() {
-        long told = 0;
+        long queuedEvents = 0;
         for (WatcherGroup group : matchedGroups) {
-            told += offer(group, group.takeMatched());
+            queuedEvents += offer(group, group.takeMatched());
         }
         matchedGroups.clear();
         matches = 0;
-        hub.eventsTold(told);
+        hub.eventsTold(queuedEvents);
     }
 
     private long offer(WatcherGroup group, List<WatchEvent> events) {
         boolean prevKv = group.interest().prevKv();
         long first = events.get(0).revision();
-        long told = 0;
+        long queuedEvents = 0;
         for (int slot = group.size() - 1; slot >= 0; slot--) {
             Watcher watcher = group.watcher(slot);
             if (watcher.next() > first) {
-                told += offer(watcher, cut(since(watcher.next(), events), prevKv), 0);
+                queuedEvents += offer(watcher, cut(since(watcher.next(), events), prevKv), 0);
             }
         }
         Iterator<EventBlock> blocks = EventBlock.cut(events, prevKv, history, config.maxReplyBytes(), group.size());
@@ -250,12 +250,12 @@ final class Lane implements Runnable {
             for (int slot = group.size() - 1; slot >= 0; slot--) {
                 Watcher watcher = group.watcher(slot);
                 if (watcher.next() <= first && offer(watcher, block, block.lastRevision())) {
-                    told += block.eventCount();
+                    queuedEvents += block.eventCount();
                     taken = true;
                 }
             }
         }
-        return told;
+        return queuedEvents;
     }
 
     private static List<WatchEvent> since(long next, List<WatchEvent> events) {
@@ -271,16 +271,16 @@ final class Lane implements Runnable {
      * @param covered the revision that the last block covers, if beyond its own events
      */
     private long offer(Watcher watcher, Iterator<EventBlock> blocks, long covered) {
-        long told = 0;
+        long queuedEvents = 0;
         while (blocks.hasNext()) {
             EventBlock block = blocks.next();
             long header = blocks.hasNext() ? block.lastRevision() : Math.max(covered, block.lastRevision());
             if (!offer(watcher, block, header)) {
                 break;
             }
-            told += block.eventCount();
+            queuedEvents += block.eventCount();
         }
-        return told;
+        return queuedEvents;
     }
 
     /**
@@ -293,12 +293,12 @@ final class Lane implements Runnable {
         }
         leave(watcher);
         watcher.setNext(block.firstRevision());
-        stream.waitForRoom(watcher);
+        stream.waitForCapacity(watcher);
         return false;
     }
 
     private void take(List<Delivery> deliveries) {
-        long told = 0;
+        long queuedEvents = 0;
         for (Delivery delivery : deliveries) {
             Watcher watcher = delivery.watcher();
             if (watcher.state() != Watcher.State.READING) {
@@ -308,13 +308,13 @@ final class Lane implements Runnable {
                 watcher.stream().compacted(watcher, delivery.compactRevision());
                 continue;
             }
-            told += offer(watcher, delivery.blocks().iterator(), delivery.next() - 1);
+            queuedEvents += offer(watcher, delivery.blocks().iterator(), delivery.next() - 1);
             if (watcher.state() == Watcher.State.READING) {
                 watcher.setNext(delivery.next());
                 settle(watcher);
             }
         }
-        hub.eventsTold(told);
+        hub.eventsTold(queuedEvents);
     }
 
     // ---- watchers
@@ -327,8 +327,8 @@ final class Lane implements Runnable {
             join(watcher);
             return;
         }
-        if (!watcher.stream().hasRoomFor(watcher)) {
-            watcher.stream().waitForRoom(watcher);
+        if (!watcher.stream().hasCapacityFor(watcher)) {
+            watcher.stream().waitForCapacity(watcher);
             return;
         }
         if (!recent.reachBackTo(watcher.next())) {
@@ -412,7 +412,7 @@ final class Lane implements Runnable {
         awaitingProgress.add(stream);
     }
 
-    private void answerProgress() {
+    private void respondToProgressRequests() {
         if (!awaitingProgress.isEmpty()) {
             awaitingProgress.removeIf(StreamWatches::answerProgressIfProven);
             flush();

@@ -55,7 +55,7 @@ final class Outbox {
         int pending = watcher.pendingBytes();
         return bytes + cost <= maxBytes
                 && (pending == 0 || (long) pending + block.bytes() <= maxWatcherBytes)
-                && held.hasRoom();
+                && held.hasCapacity();
     }
 
     private boolean isLast(EventBlock block) {
@@ -66,7 +66,7 @@ final class Outbox {
     /**
      * Queues a control or progress response. These are small, and the callers limit their number.
      */
-    void answer(WatchReply reply) {
+    void queueResponse(WatchReply reply) {
         replies.addLast(reply);
         bytes += REPLY_BYTES;
         queuedResponses++;
@@ -108,14 +108,14 @@ final class Outbox {
      * empty.
      */
     boolean wouldOverdraw(EventBlock block) {
-        return block.bytes() >= SMALL_BLOCK_BYTES && replies.isEmpty() && !block.isHeld() && !held.hasRoom();
+        return block.bytes() >= SMALL_BLOCK_BYTES && replies.isEmpty() && !block.isHeld() && !held.hasCapacity();
     }
 
     boolean isEmpty() {
         return replies.isEmpty();
     }
 
-    boolean acceptsAnswers() {
+    boolean acceptsResponses() {
         return queuedResponses < MAX_QUEUED_RESPONSES;
     }
 
@@ -123,13 +123,13 @@ final class Outbox {
      * Whether there is enough space to resume catch-up for this stream.
      */
     boolean isHalfEmpty() {
-        return replies.isEmpty() || (bytes <= maxBytes / 2 && held.hasRoom());
+        return replies.isEmpty() || (bytes <= maxBytes / 2 && held.hasCapacity());
     }
 
     /**
      * Whether there is enough space to resume catch-up for this watcher.
      */
-    boolean hasRoomFor(Watcher watcher) {
+    boolean hasCapacityFor(Watcher watcher) {
         return isHalfEmpty() && watcher.pendingBytes() <= maxWatcherBytes / 2;
     }
 

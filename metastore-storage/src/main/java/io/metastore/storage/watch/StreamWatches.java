@@ -37,7 +37,7 @@ public final class StreamWatches {
     private final Outbox outbox;
     private List<Watcher> waiting = new ArrayList<>();
     // Watchers due for a progress notification, which is sent as the client reads.
-    private final Queue<Watcher> quiet = new ArrayDeque<>();
+    private final Queue<Watcher> progressCandidates = new ArrayDeque<>();
     private final Queue<Transfer> queuedTransfers = new ArrayDeque<>(0);
     private @Nullable Transfer transfer;
     private long nextId;
@@ -75,7 +75,7 @@ public final class StreamWatches {
                 request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey(), request.getRangeEnd());
         String refusal = refusal(request, range);
         if (refusal != null) {
-            answer(WatchReply.refused(refusal, current));
+            queueResponse(WatchReply.refused(refusal, current));
         } else {
             start(request, range, current);
         }
@@ -96,24 +96,24 @@ public final class StreamWatches {
         if (request.getWatchId() != 0 && watchers.containsKey(request.getWatchId())) {
             return WatchCancelReason.DUPLICATE_WATCH_ID.text();
         }
-        if (!hub.takeWatch()) {
+        if (!hub.tryAcquireWatchSlot()) {
             return "too many watches on this member: the limit is " + config.maxWatches();
         }
         String noMemory = subscriber.admitWatch(range);
         if (noMemory != null) {
-            hub.giveWatch();
+            hub.releaseWatchSlot();
         }
         return noMemory;
     }
 
     private void start(WatchCreateRequest request, KeyRange range, long current) {
         long id = request.getWatchId() == 0 ? unusedId() : request.getWatchId();
-        long asked = request.getStartRevision();
+        long startInRequest = request.getStartRevision();
         Watcher watcher = new Watcher(
-                this, id, interest(request, range), asked, current, request.getProgressNotify(), request.getFragment());
+                this, id, interest(request, range), startInRequest, current, request.getProgressNotify(), request.getFragment());
         watchers.put(id, watcher);
         countUnsynced(1);
-        answer(WatchReply.created(id, current));
+        queueResponse(WatchReply.created(id, current));
         long compacted = history.compactedRevision();
         if (watcher.next() < compacted) {
             compacted(watcher, compacted);
@@ -200,7 +200,7 @@ public final class StreamWatches {
         boolean proven = !closed && !watchers.isEmpty() && unsynced == 0;
         boolean behind = false;
         for (Watcher watcher : watchers.values()) {
-            proven &= lane.revision() >= watcher.askedStart();
+            proven &= lane.revision() >= watcher.requestedStart();
             behind |= lane.revision() < watcher.next() - 1;
         }
         if (proven && behind) {
@@ -208,7 +208,7 @@ public final class StreamWatches {
         }
         for (; progressRequests > 0; progressRequests--) {
             if (proven) {
-                answer(WatchReply.progress(WatchReply.NO_WATCH_ID, lane.revision()));
+                queueResponse(WatchReply.progress(WatchReply.NO_WATCH_ID, lane.revision()));
             }
         }
         return true;
@@ -222,36 +222,36 @@ public final class StreamWatches {
             return;
         }
         lane.takeInbox();
-        if (quiet.isEmpty()) { // otherwise the previous tick's notifications are still pending
+        if (progressCandidates.isEmpty()) { // otherwise the previous tick's notifications are still pending
             for (Watcher watcher : watchers.values()) {
-                if (watcher.wantsProgress() && !watcher.takeTold() && watcher.pendingBytes() == 0) {
-                    quiet.add(watcher);
+                if (watcher.wantsProgress() && !watcher.getAndClearNotified() && watcher.pendingBytes() == 0) {
+                    progressCandidates.add(watcher);
                 }
             }
         }
-        tellQuiet();
+        queueProgressNotifications();
         lane.flush();
     }
 
     /** Notifies the synced watches that want progress, idle or not, so that they resume from the current revision. */
     public void finalProgress() {
         lane.takeInbox();
-        quiet.clear();
-        watchers.values().stream().filter(Watcher::wantsProgress).forEach(quiet::add);
-        tellQuiet();
+        progressCandidates.clear();
+        watchers.values().stream().filter(Watcher::wantsProgress).forEach(progressCandidates::add);
+        queueProgressNotifications();
         lane.flush();
     }
 
     /**
      * Queues as many progress notifications as fit. The rest follow once those are written.
      */
-    private void tellQuiet() {
-        while (!quiet.isEmpty() && outbox.acceptsAnswers()) {
-            Watcher watcher = quiet.remove();
+    private void queueProgressNotifications() {
+        while (!progressCandidates.isEmpty() && outbox.acceptsResponses()) {
+            Watcher watcher = progressCandidates.remove();
             // Since the tick, catch-up may have taken the watcher past the lane's revision.
             long current = Math.max(lane.revision(), watcher.next() - 1);
-            if (watcher.isSynced() && current >= watcher.askedStart()) {
-                answer(WatchReply.progress(watcher.id(), current));
+            if (watcher.isSynced() && current >= watcher.requestedStart()) {
+                queueResponse(WatchReply.progress(watcher.id(), current));
             }
         }
     }
@@ -260,7 +260,7 @@ public final class StreamWatches {
      * False while so many responses are pending that the next request should not be read.
      */
     public boolean acceptsRequests() {
-        return outbox.acceptsAnswers();
+        return outbox.acceptsResponses();
     }
 
     /**
@@ -274,7 +274,7 @@ public final class StreamWatches {
         watchers.values().forEach(this::end);
         watchers.clear();
         waiting.clear();
-        quiet.clear();
+        progressCandidates.clear();
         queuedTransfers.clear();
         hub.eventsTaken(outbox.clear());
         hub.closed(lane);
@@ -285,7 +285,7 @@ public final class StreamWatches {
         if (transfer != null && transfer.watcher() == watcher && transfer.cancelWith(reply)) {
             touch();
         } else {
-            answer(reply);
+            queueResponse(reply);
         }
     }
 
@@ -293,14 +293,14 @@ public final class StreamWatches {
         lane.leave(watcher);
         watcher.moveTo(Watcher.State.CLOSED);
         subscriber.releaseWatch(watcher.interest().range());
-        hub.giveWatch();
+        hub.releaseWatchSlot();
     }
 
     // ---- called by the lane
 
     void compacted(Watcher watcher, long compactRevision) {
         watcher.moveTo(Watcher.State.COMPACTED);
-        answer(WatchReply.compacted(watcher.id(), compactRevision));
+        queueResponse(WatchReply.compacted(watcher.id(), compactRevision));
     }
 
     boolean offer(Watcher watcher, EventBlock block, long headerRevision) {
@@ -312,7 +312,7 @@ public final class StreamWatches {
         if (!outbox.offer(WatchReply.events(watcher, block, headerRevision), watcher, block)) {
             return false;
         }
-        watcher.told();
+        watcher.markNotified();
         touch();
         return true;
     }
@@ -320,14 +320,14 @@ public final class StreamWatches {
     /** Queues the watcher's events in {@code [start, end)}, which lie in one large revision. */
     void queueTransfer(Watcher watcher, Revision start, Revision end, long bytes) {
         queuedTransfers.add(new Transfer(hub, lane, subscriber, watcher, start, end, bytes));
-        answer(TRANSFER);
+        queueResponse(TRANSFER);
     }
 
-    boolean hasRoomFor(Watcher watcher) {
-        return outbox.hasRoomFor(watcher);
+    boolean hasCapacityFor(Watcher watcher) {
+        return outbox.hasCapacityFor(watcher);
     }
 
-    void waitForRoom(Watcher watcher) {
+    void waitForCapacity(Watcher watcher) {
 
         watcher.moveTo(Watcher.State.WAITING);
         waiting.add(watcher);
@@ -353,8 +353,8 @@ public final class StreamWatches {
         hub.countUnsynced(change);
     }
 
-    private void answer(WatchReply reply) {
-        outbox.answer(reply);
+    private void queueResponse(WatchReply reply) {
+        outbox.queueResponse(reply);
         touch();
     }
 
@@ -379,7 +379,7 @@ public final class StreamWatches {
         if (!closed) {
             writeWhileReady();
             if (transfer == null && outbox.isEmpty() && !waiting.isEmpty() && subscriber.isReady()) {
-                letWaitingGoOn();
+                resumeWaitingWatchers();
             }
             lane.flush();
         }
@@ -422,10 +422,10 @@ public final class StreamWatches {
             hub.eventsTaken(events);
         }
         if (written && !waiting.isEmpty() && outbox.isHalfEmpty()) {
-            letWaitingGoOn();
+            resumeWaitingWatchers();
         }
         if (outbox.isEmpty()) {
-            tellQuiet();
+            queueProgressNotifications();
         }
     }
 
@@ -433,7 +433,7 @@ public final class StreamWatches {
      * Call only after a write or a drain. Otherwise a watcher whose next revision does not fit would reread it
      * repeatedly.
      */
-    private void letWaitingGoOn() {
+    private void resumeWaitingWatchers() {
         List<Watcher> all = waiting;
         waiting = new ArrayList<>();
         for (Watcher watcher : all) {

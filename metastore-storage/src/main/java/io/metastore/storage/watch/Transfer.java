@@ -98,7 +98,7 @@ final class Transfer {
         }
         position = next;
         done = next.equals(end);
-        watcher.told();
+        watcher.markNotified();
         hub.eventsTold(block.eventCount());
         hub.eventsTaken(block.eventCount());
         WatchReply reply = WatchReply.part(watcher, block, !done);

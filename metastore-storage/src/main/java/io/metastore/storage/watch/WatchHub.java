@@ -188,7 +188,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
     /**
      * Returns false if the member's watch limit is reached.
      */
-    boolean takeWatch() {
+    boolean tryAcquireWatchSlot() {
         if (watches.incrementAndGet() <= config.maxWatches()) {
             return true;
         }
@@ -196,7 +196,7 @@ public final class WatchHub implements ChangeListener, AutoCloseable {
         return false;
     }
 
-    void giveWatch() {
+    void releaseWatchSlot() {
         watches.decrementAndGet();
     }
 

@@ -43,7 +43,7 @@ final class Watcher {
     private final StreamWatches stream;
     private final long id;
     private final Interest interest;
-    private final long askedStart;
+    private final long requestedStart;
     private final long createdRevision;
     private final boolean progressNotify;
     private final boolean fragments;
@@ -51,7 +51,7 @@ final class Watcher {
     private State state = State.READING;
     private long next;
     private int pendingBytes;
-    private boolean toldSinceTick;
+    private boolean notifiedSinceTick;
     private @Nullable WatcherGroup group;
     private int slot;
     // Owned by the catch-up thread while it has a request of this watcher.
@@ -61,16 +61,16 @@ final class Watcher {
             StreamWatches stream,
             long id,
             Interest interest,
-            long askedStart,
+            long requestedStart,
             long createdRevision,
             boolean progressNotify,
             boolean fragments) {
         this.stream = stream;
         this.id = id;
         this.interest = interest;
-        this.askedStart = askedStart;
+        this.requestedStart = requestedStart;
         this.createdRevision = createdRevision;
-        this.next = askedStart == 0 ? createdRevision + 1 : askedStart;
+        this.next = requestedStart == 0 ? createdRevision + 1 : requestedStart;
         this.progressNotify = progressNotify;
         this.fragments = fragments;
     }
@@ -90,8 +90,8 @@ final class Watcher {
     /**
      * The requested start revision, 0 for "from now". No progress is reported below it.
      */
-    long askedStart() {
-        return askedStart;
+    long requestedStart() {
+        return requestedStart;
     }
 
     /** The store's revision when the watch was created. */
@@ -156,17 +156,17 @@ final class Watcher {
         assert pendingBytes >= 0;
     }
 
-    void told() {
-        toldSinceTick = true;
+    void markNotified() {
+        notifiedSinceTick = true;
     }
 
     /**
      * Whether the watcher has received anything since the last call.
      */
-    boolean takeTold() {
-        boolean told = toldSinceTick;
-        toldSinceTick = false;
-        return told;
+    boolean getAndClearNotified() {
+        boolean notified = notifiedSinceTick;
+        notifiedSinceTick = false;
+        return notified;
     }
 
     @Nullable

@@ -53,8 +53,8 @@ class AuthStoreTest {
         "user add root h; user grant root root; enable | user revoke root root, INVALID_AUTH_MGMT",
         "user add root h; user grant root root; enable | role delete root, INVALID_AUTH_MGMT",
     })
-    void rejectsInvalidChanges(String scene, EtcdError refusal) {
-        String[] parts = scene.split(" ?\\| ");
+    void rejectsInvalidChanges(String scenario, EtcdError refusal) {
+        String[] parts = scenario.split(" ?\\| ");
         play(parts[0]);
         AuthState before = store.state();
 

@@ -153,9 +153,9 @@ class BoltDamageTest {
         return (int) ByteBuffer.wrap(GOOD).order(ByteOrder.LITTLE_ENDIAN).getLong(BoltFormat.HEADER_BYTES + 16);
     }
 
-    private static void assertRefused(byte[] file, String why) {
+    private static void assertRefused(byte[] file, String reason) {
         assertThatThrownBy(() -> BoltFixture.read(file))
                 .isInstanceOf(BoltException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(reason);
     }
 }

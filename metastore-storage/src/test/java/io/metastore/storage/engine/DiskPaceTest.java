@@ -21,7 +21,7 @@ class DiskPaceTest {
         try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
             database.compact(() -> Long.MAX_VALUE);
 
-            assertWasGentleAndIsFull();
+            assertWasThrottledThenRestored();
         }
     }
 
@@ -31,12 +31,12 @@ class DiskPaceTest {
             database.compactions.setCanceled(true);
             assertThatThrownBy(() -> database.compact(() -> Long.MAX_VALUE)).isInstanceOf(RocksDBException.class);
 
-            assertWasGentleAndIsFull();
+            assertWasThrottledThenRestored();
         }
     }
 
     /** RocksDB writes its options to a new file at each change, and keeps the last two. */
-    private void assertWasGentleAndIsFull() throws IOException {
+    private void assertWasThrottledThenRestored() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             List<Path> options = files.filter(
                             file -> file.getFileName().toString().startsWith("OPTIONS-"))

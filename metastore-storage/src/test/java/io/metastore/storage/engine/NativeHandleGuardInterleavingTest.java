@@ -13,7 +13,7 @@ class NativeHandleGuardInterleavingTest {
     void closedGuardPreventsUseAfterFree() {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             Memory memory = new Memory();
-            memory.whileItIsUsed(() -> {
+            memory.runWhileInUse(() -> {
                 memory.guard.close();
                 if (memory.guard.awaitNoUsers(Duration.ZERO)) {
                     memory.freed = true;
@@ -26,7 +26,7 @@ class NativeHandleGuardInterleavingTest {
     void exclusiveAccessPreventsUseAfterFree() {
         Lincheck.runConcurrentTest(ORDERS, () -> {
             Memory memory = new Memory();
-            memory.whileItIsUsed(() -> {
+            memory.runWhileInUse(() -> {
                 if (memory.guard.exclude(Duration.ZERO)) {
                     memory.freed = true;
                     memory.freed = false;
@@ -41,7 +41,7 @@ class NativeHandleGuardInterleavingTest {
         private final AtomicInteger usesOfFreed = new AtomicInteger();
         private volatile boolean freed;
 
-        void whileItIsUsed(Runnable owner) {
+        void runWhileInUse(Runnable owner) {
             Thread user = new Thread(this::use);
             user.start();
             owner.run();
@@ -58,7 +58,7 @@ class NativeHandleGuardInterleavingTest {
         private void use() {
             try {
                 guard.enter();
-            } catch (EngineClosedException sentAway) {
+            } catch (EngineClosedException rejected) {
                 return;
             }
             if (freed) {

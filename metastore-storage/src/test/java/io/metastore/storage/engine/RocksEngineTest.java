@@ -90,7 +90,7 @@ class RocksEngineTest extends EngineContractTest {
             put("k" + i, "v" + i);
         }
         engine.close();
-        damageTables();
+        corruptTables();
 
         engine = open(dir.resolve("state"));
         List<EngineException> reported = new ArrayList<>();
@@ -111,7 +111,7 @@ class RocksEngineTest extends EngineContractTest {
                 .contains("read failed: ");
     }
 
-    private void damageTables() throws IOException {
+    private void corruptTables() throws IOException {
         try (var files = Files.list(dir.resolve("state"))) {
             for (Path file :
                     files.filter(path -> path.toString().endsWith(".sst")).toList()) {
@@ -132,7 +132,7 @@ class RocksEngineTest extends EngineContractTest {
             put("k" + i, "v" + i);
         }
         engine.close();
-        damageTables();
+        corruptTables();
         engine = open(dir.resolve("state"));
         List<EngineException> reported = new ArrayList<>();
         engine.onDamage(reported::add);

@@ -54,8 +54,8 @@ class ExpiryQueueInterleavingTest {
         return queue;
     }
 
-    private static Renewal renewWhile(ExpiryQueue queue, Runnable keeper) {
-        Thread other = new Thread(keeper);
+    private static Renewal renewWhile(ExpiryQueue queue, Runnable concurrentAction) {
+        Thread other = new Thread(concurrentAction);
         other.start();
         Renewal renewal = queue.renew(ID);
         try {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(30)
 class ExpiryQueueTest {
     private static final Duration ELECTION = Duration.ofSeconds(1);
-    private static final Duration BLINK = Duration.ofNanos(1);
+    private static final Duration ONE_NANO = Duration.ofNanos(1);
 
     private final ManualTime time = new ManualTime(Long.MAX_VALUE - 5);
     private final ExpiryQueue queue = new ExpiryQueue(time);
@@ -32,10 +32,10 @@ class ExpiryQueueTest {
         ownQueue.promote(0);
         ownQueue.granted(new Lease(1, 10, 0));
 
-        ownTime.advance(Duration.ofSeconds(10).minus(BLINK));
+        ownTime.advance(Duration.ofSeconds(10).minus(ONE_NANO));
         assertThat(ownQueue.takeExpired(10)).isEmpty();
 
-        ownTime.advance(BLINK);
+        ownTime.advance(ONE_NANO);
         assertThat(ownQueue.takeExpired(10)).containsExactly(1L);
     }
 
@@ -78,12 +78,12 @@ class ExpiryQueueTest {
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(10));
 
-        CompletableFuture<Boolean> gone = ((Expiring) queue.renew(1)).gone();
+        CompletableFuture<Boolean> revocation = ((Expiring) queue.renew(1)).gone();
 
         assertThat(queue.takeExpired(10)).containsExactly(1L);
-        assertThat(gone).isNotDone();
+        assertThat(revocation).isNotDone();
         queue.revoked(1);
-        assertThat(gone).isCompletedWithValue(true);
+        assertThat(revocation).isCompletedWithValue(true);
         assertThat(queue.renew(1)).isInstanceOf(Unknown.class);
     }
 
@@ -92,11 +92,11 @@ class ExpiryQueueTest {
         queue.promote(0);
         queue.granted(new Lease(1, 10, 0));
         time.advance(Duration.ofSeconds(10));
-        CompletableFuture<Boolean> gone = ((Expiring) queue.renew(1)).gone();
+        CompletableFuture<Boolean> revocation = ((Expiring) queue.renew(1)).gone();
 
         queue.demote();
 
-        assertThat(gone).isCompletedWithValue(false);
+        assertThat(revocation).isCompletedWithValue(false);
     }
 
     @Test
@@ -106,9 +106,9 @@ class ExpiryQueueTest {
         time.advance(Duration.ofSeconds(10));
         assertThat(queue.takeExpired(10)).containsExactly(1L);
 
-        time.advance(Duration.ofSeconds(3).minus(BLINK));
+        time.advance(Duration.ofSeconds(3).minus(ONE_NANO));
         assertThat(queue.takeExpired(10)).isEmpty();
-        time.advance(BLINK);
+        time.advance(ONE_NANO);
         assertThat(queue.takeExpired(10)).containsExactly(1L);
     }
 
@@ -136,9 +136,9 @@ class ExpiryQueueTest {
         queue.demote();
         queue.promote(ELECTION.toNanos());
 
-        time.advance(Duration.ofSeconds(11).minus(BLINK));
+        time.advance(Duration.ofSeconds(11).minus(ONE_NANO));
         assertThat(queue.takeExpired(10)).isEmpty();
-        time.advance(BLINK);
+        time.advance(ONE_NANO);
         assertThat(queue.takeExpired(10)).containsExactly(1L);
     }
 
@@ -158,9 +158,9 @@ class ExpiryQueueTest {
         queue.checkpointed(new Lease(1, 1000, 400));
         queue.promote(ELECTION.toNanos());
 
-        time.advance(Duration.ofSeconds(401).minus(BLINK));
+        time.advance(Duration.ofSeconds(401).minus(ONE_NANO));
         assertThat(queue.takeExpired(10)).isEmpty();
-        time.advance(BLINK);
+        time.advance(ONE_NANO);
         assertThat(queue.takeExpired(10)).containsExactly(1L);
     }
 

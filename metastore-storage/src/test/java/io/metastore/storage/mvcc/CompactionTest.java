@@ -294,10 +294,10 @@ class CompactionTest {
         store.compact(2);
         CompletableFuture<Void> erased = store.mvcc.compactor().erased(2);
         CompletableFuture<Void> writes = new CompletableFuture<>();
-        CompletableFuture<Void> answers = new CompletableFuture<>();
+        CompletableFuture<Void> resumeWrite = new CompletableFuture<>();
         disk.beforeWrite = () -> {
             writes.complete(null);
-            answers.join();
+            resumeWrite.join();
         };
         store.mvcc.compactor().start();
         writes.get(30, TimeUnit.SECONDS);
@@ -305,7 +305,7 @@ class CompactionTest {
         store.mvcc.compactor().close(1);
 
         assertThat(erased).isCompletedExceptionally();
-        answers.complete(null);
+        resumeWrite.complete(null);
         store.mvcc.close();
     }
 

@@ -56,8 +56,8 @@ final class InterruptedEngine implements KvEngine {
     }
 
     private Cursor observed(Bucket bucket, Cursor cursor) {
-        boolean isOfRecords = bucket == Bucket.REV || bucket == Bucket.KV;
-        return isOfRecords ? new Observed(cursor, () -> onEachRecord.run()) : cursor;
+        boolean isRecordBucket = bucket == Bucket.REV || bucket == Bucket.KV;
+        return isRecordBucket ? new Observed(cursor, () -> onEachRecord.run()) : cursor;
     }
 
     @Override

@@ -32,7 +32,7 @@ class InterruptedReadsTest {
 
     @Property(tries = 100, shrinking = ShrinkingMode.OFF)
     void readsSeeOneRevisionInEveryInterleaving(@ForAll long seed) {
-        new Run(seed).go();
+        new Run(seed).simulate();
     }
 
     private enum Role {
@@ -48,7 +48,7 @@ class InterruptedReadsTest {
 
         private final Random random;
         private final StoreFixture store;
-        private final Set<Role> atWork = EnumSet.noneOf(Role.class);
+        private final Set<Role> activeRoles = EnumSet.noneOf(Role.class);
         /**
          * The step budget of the reader, writer and compactor together. Nested steps can far outnumber top-level ones.
          */
@@ -75,7 +75,7 @@ class InterruptedReadsTest {
             engine.afterWrite = this::interrupt;
         }
 
-        void go() {
+        void simulate() {
             while (stepsLeft > 0) {
                 step();
             }
@@ -105,7 +105,7 @@ class InterruptedReadsTest {
             Role role = Role.values()[random.nextInt(Role.values().length)];
             boolean waits =
                     role != Role.READER && store.mvcc.state().writeLock().isHeldByCurrentThread();
-            if (waits || !atWork.add(role)) {
+            if (waits || !activeRoles.add(role)) {
                 return;
             }
             switch (role) {
@@ -113,7 +113,7 @@ class InterruptedReadsTest {
                 case WRITER -> write();
                 case COMPACTOR -> store.erase();
             }
-            atWork.remove(role);
+            activeRoles.remove(role);
         }
 
         private void write() {
@@ -149,7 +149,7 @@ class InterruptedReadsTest {
             }
             KeyRange deleted = random.nextBoolean() ? KeyRange.ofKey(key) : KeyRange.ofPrefix(key);
             txn.deleteRange(deleted, null);
-            model.keySet().removeIf(there -> deleted.contains(Key.of(there)));
+            model.keySet().removeIf(existing -> deleted.contains(Key.of(existing)));
         }
 
         private void read() {
@@ -161,7 +161,7 @@ class InterruptedReadsTest {
         }
 
         private void range() {
-            long revision = random.nextBoolean() ? 0 : lately();
+            long revision = random.nextBoolean() ? 0 : recentRevision();
             Key key = Key.of(name());
             KeyRange range =
                     switch (random.nextInt(3)) {
@@ -177,13 +177,13 @@ class InterruptedReadsTest {
                 long at = revision == 0 ? result.revision() : revision;
                 NavigableMap<String, String> state = states.get((int) at);
                 NavigableMap<String, String> inOrder = order == SortOrder.DESCEND ? state.descendingMap() : state;
-                List<Map.Entry<String, String>> there = inOrder.entrySet().stream()
+                List<Map.Entry<String, String>> existing = inOrder.entrySet().stream()
                         .filter(entry -> range.contains(Key.of(entry.getKey())))
                         .toList();
                 assertThat(keyValues(result))
                         .as("%s at %d", query, at)
-                        .isEqualTo(there.stream().limit(limit).toList());
-                assertThat(result.count()).as("%s at %d", query, at).isEqualTo(there.size());
+                        .isEqualTo(existing.stream().limit(limit).toList());
+                assertThat(result.count()).as("%s at %d", query, at).isEqualTo(existing.size());
             } catch (EtcdException refused) {
                 assertThat(refused.error()).isEqualTo(EtcdError.COMPACTED);
                 assertThat(revision).isPositive().isLessThan(store.mvcc.compactedRevision());
@@ -193,7 +193,7 @@ class InterruptedReadsTest {
         /** Checks that replaying the changes onto a past state yields the current state. */
         private void follow() {
             long now = store.mvcc.currentRevision();
-            long past = lately();
+            long past = recentRevision();
             NavigableMap<String, String> known = new TreeMap<>(states.get((int) past));
             try {
                 store.mvcc.changes(past + 1, now, Integer.MAX_VALUE, change -> {
@@ -218,7 +218,7 @@ class InterruptedReadsTest {
                     .isEqualTo(states.get((int) report.revision()).size());
         }
 
-        private long lately() {
+        private long recentRevision() {
             return Math.max(1, store.mvcc.currentRevision() - random.nextInt(8));
         }
 

@@ -39,7 +39,7 @@ class ModelTest {
     @Property(tries = 1000)
     void agreesWithTheModelInMemory(@ForAll long seed) {
         try (KvEngine engine = new MemoryEngine()) {
-            new Run(engine, seed, config(seed)).go(15);
+            new Run(engine, seed, config(seed)).runBatches(15);
         }
     }
 
@@ -48,7 +48,7 @@ class ModelTest {
         Path directory = Files.createTempDirectory("model");
         EngineConfig small = new EngineConfig(8 << 20, 2 << 20, 16, 2);
         try (KvEngine engine = RocksEngine.open(directory.resolve("state"), small)) {
-            new Run(engine, seed, config(seed)).go(40);
+            new Run(engine, seed, config(seed)).runBatches(40);
         }
         try (var files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -64,7 +64,7 @@ class ModelTest {
         MvccConfig config = StoreFixture.CONFIG.withCache(cacheBytes, 0).withMaxWholeBytes(1000);
         try (KvEngine engine = new MemoryEngine()) {
             Run run = new Run(engine, cacheBytes, config);
-            run.goWithManyKeys(config, directory);
+            run.runWithManyKeys(config, directory);
             assertThat(run.slicesByKey).isPositive();
             assertThat(run.hotRanges).isPositive();
         }
@@ -105,7 +105,7 @@ class ModelTest {
             store = new StoreFixture(engine, config);
         }
 
-        void go(int batches) {
+        void runBatches(int batches) {
             for (int batch = 0; batch < batches; batch++) {
                 batch();
                 for (int i = 0; i < 6; i++) {
@@ -129,7 +129,7 @@ class ModelTest {
             pages();
         }
 
-        void goWithManyKeys(MvccConfig config, Path directory) {
+        void runWithManyKeys(MvccConfig config, Path directory) {
             manyKeys = true;
             for (int round = 0; round < 60; round++) {
                 bulkWrite(store);
@@ -418,8 +418,8 @@ class ModelTest {
                     StoreFixture.parse(change.keyValue()));
         }
 
-        private static <T> void same(Supplier<T> ours, Supplier<T> expected, Object what) {
-            assertThat(outcome(ours)).as("%s", what).isEqualTo(outcome(expected));
+        private static <T> void same(Supplier<T> ours, Supplier<T> expected, Object description) {
+            assertThat(outcome(ours)).as("%s", description).isEqualTo(outcome(expected));
         }
 
         private static Object outcome(Supplier<?> call) {

@@ -151,16 +151,16 @@ class ReplacedContentTest {
     }
 
     private void replaceDuring(Function<StoreFixture, Object> read) throws Exception {
-        Path made = directory.resolve("rocks-checkpoint");
+        Path rocksCheckpoint = directory.resolve("rocks-checkpoint");
         KvEngine disk = RocksEngine.open(directory.resolve("rocks"), EngineConfig.DEFAULT);
         try (InterruptedEngine rocks = new InterruptedEngine(disk)) {
             StoreFixture onDisk = new StoreFixture(rocks);
             putAll(onDisk, 200);
-            rocks.checkpoint(made);
+            rocks.checkpoint(rocksCheckpoint);
             CountDownLatch reading = new CountDownLatch(1);
-            Thread us = Thread.currentThread();
+            Thread testThread = Thread.currentThread();
             rocks.onEachRecord = () -> {
-                if (Thread.currentThread() != us) {
+                if (Thread.currentThread() != testThread) {
                     reading.countDown();
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)); // the whole read takes ten seconds
                 }
@@ -169,7 +169,7 @@ class ReplacedContentTest {
             reading.await();
 
             long start = System.nanoTime();
-            onDisk.mvcc.restore(made);
+            onDisk.mvcc.restore(rocksCheckpoint);
 
             assertThat(System.nanoTime() - start).isLessThan(TimeUnit.SECONDS.toNanos(5));
             rocks.onEachRecord = () -> {};

@@ -99,16 +99,16 @@ final class StoreFixture {
     static RangeResponse parse(RangeResult result) {
         try {
             return RangeResponse.parseFrom(result.body().toByteArray());
-        } catch (InvalidProtocolBufferException damaged) {
-            throw new AssertionError(damaged);
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new AssertionError(corrupt);
         }
     }
 
     static KeyValue parse(byte[] keyValue) {
         try {
             return KeyValue.parseFrom(keyValue);
-        } catch (InvalidProtocolBufferException damaged) {
-            throw new AssertionError(damaged);
+        } catch (InvalidProtocolBufferException corrupt) {
+            throw new AssertionError(corrupt);
         }
     }
 }

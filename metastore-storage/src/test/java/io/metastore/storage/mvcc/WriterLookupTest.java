@@ -50,10 +50,10 @@ class WriterLookupTest {
         store.put("a", "1");
         lookups.clear();
 
-        List<RangeResult> answers = new ArrayList<>();
-        store.apply(txn -> answers.add(txn.range(RangeQuery.of(KeyRange.ofKey(KEY), 0))));
+        List<RangeResult> results = new ArrayList<>();
+        store.apply(txn -> results.add(txn.range(RangeQuery.of(KeyRange.ofKey(KEY), 0))));
 
-        assertThat(StoreFixture.parse(answers.get(0)).getKvs(0).getValue()).isEqualTo(ByteString.copyFromUtf8("1"));
+        assertThat(StoreFixture.parse(results.get(0)).getKvs(0).getValue()).isEqualTo(ByteString.copyFromUtf8("1"));
         assertThat(lookups).isEmpty();
     }
 

@@ -51,23 +51,23 @@ class AuthReplayTest {
             expected.add(verdict(once.apply(log.get(i), i + 1, 1)));
             once.commit(i + 1, 1);
         }
-        AuthState inOneGo = once.auth().state();
+        AuthState uninterrupted = once.auth().state();
         AuthState again = replayed(log, expected);
 
-        assertThat(again.enabled()).isEqualTo(inOneGo.enabled());
-        assertThat(again.revision()).isEqualTo(inOneGo.revision()).isGreaterThan(20);
-        assertThat(again.userNames()).isEqualTo(inOneGo.userNames());
+        assertThat(again.enabled()).isEqualTo(uninterrupted.enabled());
+        assertThat(again.revision()).isEqualTo(uninterrupted.revision()).isGreaterThan(20);
+        assertThat(again.userNames()).isEqualTo(uninterrupted.userNames());
         for (String user : again.userNames()) {
-            assertThat(again.user(user)).isEqualTo(inOneGo.user(user));
+            assertThat(again.user(user)).isEqualTo(uninterrupted.user(user));
         }
-        assertThat(again.roleNames()).isEqualTo(inOneGo.roleNames());
+        assertThat(again.roleNames()).isEqualTo(uninterrupted.roleNames());
         for (String role : again.roleNames()) {
-            assertThat(again.role(role)).isEqualTo(inOneGo.role(role));
+            assertThat(again.role(role)).isEqualTo(uninterrupted.role(role));
         }
         assertThat(expected.stream()
                         .filter(verdict -> verdict.startsWith("applied"))
                         .count())
-                .as("neither all is allowed nor nothing")
+                .as("some commands are allowed and some are denied")
                 .isBetween(COMMANDS / 10L, COMMANDS * 9L / 10);
     }
 
@@ -115,13 +115,13 @@ class AuthReplayTest {
 
     private Command command() {
         Caller caller = new Caller(random.nextInt(3) > 0 ? "root" : pick(USERS), 1 + random.nextInt(60));
-        Command what =
+        Command plainCommand =
                 switch (random.nextInt(6)) {
                     case 0 -> Commands.put("k" + random.nextInt(4) + "=1");
                     case 1 -> new Command.LogIn(pick(USERS), "token");
                     default -> new Command.ChangeAuth(AuthChanges.of(change()));
                 };
-        return what instanceof Command.LogIn || random.nextInt(4) == 0 ? what : new Command.Asked(caller, what);
+        return plainCommand instanceof Command.LogIn || random.nextInt(4) == 0 ? plainCommand : new Command.Asked(caller, plainCommand);
     }
 
     private String change() {

@@ -366,15 +366,15 @@ class BackupRestoreTest {
         return new String(bytes, StandardCharsets.ISO_8859_1).indexOf(text);
     }
 
-    private Path write(Machine machine, Runnable meanwhile) throws IOException {
-        return write(machine.state, meanwhile);
+    private Path write(Machine machine, Runnable duringBackup) throws IOException {
+        return write(machine.state, duringBackup);
     }
 
-    private Path write(StateMachine state, Runnable meanwhile) throws IOException {
+    private Path write(StateMachine state, Runnable duringBackup) throws IOException {
         Path file = directory.resolve("snapshot.db");
         try (Backup backup = state.backup(VERSION);
                 OutputStream out = Files.newOutputStream(file)) {
-            meanwhile.run();
+            duringBackup.run();
             byte[] part = new byte[32 << 10];
             for (int read = backup.read(part); read > 0; read = backup.read(part)) {
                 out.write(part, 0, read);

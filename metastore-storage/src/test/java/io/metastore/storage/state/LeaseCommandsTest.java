@@ -29,7 +29,7 @@ class LeaseCommandsTest {
     void grantReturnsIdAndTtlWithoutNewRevision() {
         Outcome.Applied granted = machine.applied(Commands.grant(7, 60));
 
-        assertThat(Machine.answer(granted, LeaseGrantResponse.newBuilder()))
+        assertThat(Machine.responseOf(granted, LeaseGrantResponse.newBuilder()))
                 .isEqualTo(LeaseGrantResponse.newBuilder()
                         .setHeader(WorkedVectorsTest.at(1))
                         .setID(7)

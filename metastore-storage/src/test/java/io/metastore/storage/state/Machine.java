@@ -74,11 +74,11 @@ final class Machine implements AutoCloseable {
     }
 
     PutResponse put(String text) {
-        return (PutResponse) answer(applied(Commands.put(text)), PutResponse.newBuilder());
+        return (PutResponse) responseOf(applied(Commands.put(text)), PutResponse.newBuilder());
     }
 
     DeleteRangeResponse delete(String text) {
-        return (DeleteRangeResponse) answer(applied(Commands.delete(text)), DeleteRangeResponse.newBuilder());
+        return (DeleteRangeResponse) responseOf(applied(Commands.delete(text)), DeleteRangeResponse.newBuilder());
     }
 
     /** Runs a transaction, bypassing the log if it is read-only. */
@@ -87,12 +87,12 @@ final class Machine implements AutoCloseable {
         Outcome.Applied applied = TxnKind.isReadOnly(request)
                 ? ReadOnlyTxn.evaluate(request, state.store())
                 : applied(new Command.Txn(request));
-        return (TxnResponse) answer(applied, TxnResponse.newBuilder());
+        return (TxnResponse) responseOf(applied, TxnResponse.newBuilder());
     }
 
     RangeResponse get(String text) {
         RangeResult result = state.store().range(RangeQuery.fromRequest(Txns.get(text)));
-        return (RangeResponse) answer(result.revision(), result.body(), RangeResponse.newBuilder());
+        return (RangeResponse) responseOf(result.revision(), result.body(), RangeResponse.newBuilder());
     }
 
     long index() {
@@ -105,13 +105,13 @@ final class Machine implements AutoCloseable {
         engine.close();
     }
 
-    static Message answer(Outcome.Applied applied, Message.Builder response) {
-        return answer(applied.revision(), applied.body(), response);
+    static Message responseOf(Outcome.Applied applied, Message.Builder response) {
+        return responseOf(applied.revision(), applied.body(), response);
     }
 
     /** Builds the complete response, with only the revision in its header. */
-    private static Message answer(long revision, ResponseBody body, Message.Builder response) {
-        assertThatSizeIsRight(body);
+    private static Message responseOf(long revision, ResponseBody body, Message.Builder response) {
+        assertDeclaredSize(body);
         response.setField(
                 response.getDescriptorForType().findFieldByName("header"),
                 ResponseHeader.newBuilder().setRevision(revision).build());
@@ -122,10 +122,10 @@ final class Machine implements AutoCloseable {
         }
     }
 
-    private static void assertThatSizeIsRight(ResponseBody body) {
+    private static void assertDeclaredSize(ResponseBody body) {
         if (body.size() != body.toByteArray().length) {
             throw new AssertionError(
-                    String.format(Locale.ROOT, "says %d bytes, has %d", body.size(), body.toByteArray().length));
+                    String.format(Locale.ROOT, "declared %d bytes, wrote %d", body.size(), body.toByteArray().length));
         }
     }
 }

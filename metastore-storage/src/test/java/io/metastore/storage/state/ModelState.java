@@ -73,9 +73,9 @@ final class ModelState {
     Object apply(Command command, long term) {
         try {
             checkAlarms(command);
-            Message answer = answer(command, term);
+            Message result = responseOf(command, term);
             endRevision();
-            return answer;
+            return result;
         } catch (Refusal refusal) {
             changed = false;
             return refusal.error;
@@ -110,11 +110,11 @@ final class ModelState {
         return alarms.stream().anyMatch(alarm -> alarm.startsWith(type.getNumber() + " "));
     }
 
-    private Message answer(Command command, long term) {
+    private Message responseOf(Command command, long term) {
         if (command instanceof Command.Put put) {
             check(put.request());
-            PutResponse answer = put(put.request());
-            return answer.toBuilder().setHeader(header()).build();
+            PutResponse result = put(put.request());
+            return result.toBuilder().setHeader(header()).build();
         }
         if (command instanceof Command.DeleteRange delete) {
             return delete(delete.request());
@@ -123,8 +123,8 @@ final class ModelState {
             Map<TxnRequest, Boolean> path = new HashMap<>();
             choose(txn.request(), path);
             check(txn.request(), path);
-            TxnResponse answer = run(txn.request(), path);
-            return answer.toBuilder().setHeader(header()).build();
+            TxnResponse result = run(txn.request(), path);
+            return result.toBuilder().setHeader(header()).build();
         }
         if (command instanceof Command.Compact compact) {
             long to = compact.request().getRevision();
@@ -197,11 +197,11 @@ final class ModelState {
                 .build();
         keys.put(put.getKey(), after);
         event("PUT " + after);
-        PutResponse.Builder answer = PutResponse.newBuilder().setHeader(header());
+        PutResponse.Builder result = PutResponse.newBuilder().setHeader(header());
         if (put.getPrevKv() && before != null) {
-            answer.setPrevKv(before);
+            result.setPrevKv(before);
         }
-        return answer.build();
+        return result.build();
     }
 
     private DeleteRangeResponse delete(DeleteRangeRequest delete) {
@@ -210,30 +210,30 @@ final class ModelState {
             keys.remove(kv.getKey());
             event("DELETE " + kv.getKey().toStringUtf8());
         }
-        DeleteRangeResponse.Builder answer =
+        DeleteRangeResponse.Builder result =
                 DeleteRangeResponse.newBuilder().setHeader(header()).setDeleted(deleted.size());
-        return delete.getPrevKv() ? answer.addAllPrevKvs(deleted).build() : answer.build();
+        return delete.getPrevKv() ? result.addAllPrevKvs(deleted).build() : result.build();
     }
 
     private RangeResponse range(RangeRequest range) {
         NavigableMap<ByteString, KeyValue> at = range.getRevision() <= 0 ? keys : history.get(range.getRevision());
         List<KeyValue> found = inRange(at == null ? keys : at, range.getKey(), range.getRangeEnd());
-        RangeResponse.Builder answer =
+        RangeResponse.Builder result =
                 RangeResponse.newBuilder().setHeader(header()).setCount(found.size());
         if (range.getCountOnly()) {
-            return answer.build();
+            return result.build();
         }
         long limit = range.getLimit() <= 0 ? Long.MAX_VALUE : range.getLimit();
         for (KeyValue kv : found) {
-            if (answer.getKvsCount() == limit) {
-                return answer.setMore(true).build();
+            if (result.getKvsCount() == limit) {
+                return result.setMore(true).build();
             }
-            answer.addKvs(
+            result.addKvs(
                     range.getKeysOnly()
                             ? kv.toBuilder().clearValue().clearLease().build()
                             : kv);
         }
-        return answer.build();
+        return result.build();
     }
 
     private static List<KeyValue> inRange(NavigableMap<ByteString, KeyValue> keys, ByteString start, ByteString end) {
@@ -302,7 +302,7 @@ final class ModelState {
     }
 
     private TxnResponse run(TxnRequest txn, Map<TxnRequest, Boolean> path) {
-        TxnResponse.Builder answer = TxnResponse.newBuilder()
+        TxnResponse.Builder result = TxnResponse.newBuilder()
                 .setHeader(ResponseHeader.getDefaultInstance())
                 .setSucceeded(path.get(txn));
         for (RequestOp op : path.get(txn) ? txn.getSuccessList() : txn.getFailureList()) {
@@ -314,9 +314,9 @@ final class ModelState {
                 case REQUEST_TXN -> each.setResponseTxn(run(op.getRequestTxn(), path));
                 case REQUEST_NOT_SET -> throw new AssertionError();
             }
-            answer.addResponses(each);
+            result.addResponses(each);
         }
-        return answer.build();
+        return result.build();
     }
 
     // Other commands
@@ -333,7 +333,7 @@ final class ModelState {
 
     private AlarmResponse alarm(AlarmRequest request) {
         String alarm = request.getAlarmValue() + " " + request.getMemberID();
-        AlarmResponse.Builder answer = AlarmResponse.newBuilder().setHeader(header());
+        AlarmResponse.Builder result = AlarmResponse.newBuilder().setHeader(header());
         AlarmMember member = AlarmMember.newBuilder()
                 .setMemberID(request.getMemberID())
                 .setAlarm(request.getAlarm())
@@ -343,7 +343,7 @@ final class ModelState {
                 for (String active : alarms) {
                     int type = active.charAt(0) - '0';
                     if (request.getAlarmValue() == 0 || request.getAlarmValue() == type) {
-                        answer.addAlarms(AlarmMember.newBuilder()
+                        result.addAlarms(AlarmMember.newBuilder()
                                 .setAlarmValue(type)
                                 .setMemberID(Long.parseLong(active.substring(2))));
                     }
@@ -352,17 +352,17 @@ final class ModelState {
             case ACTIVATE -> {
                 if (request.getAlarm() != AlarmType.NONE) {
                     alarms.add(alarm);
-                    answer.addAlarms(member);
+                    result.addAlarms(member);
                 }
             }
             case DEACTIVATE -> {
                 if (alarms.remove(alarm)) {
-                    answer.addAlarms(member);
+                    result.addAlarms(member);
                 }
             }
             case UNRECOGNIZED -> {}
         }
-        return answer.build();
+        return result.build();
     }
 
     private void event(String event) {

@@ -25,7 +25,7 @@ final class RandomCommands {
     private static final int MAX_DEPTH = 3;
 
     private final Random random;
-    private long revisionAbout = 1;
+    private long estimatedRevision = 1;
 
     /** A log entry with its commands. */
     record Entry(long index, long term, List<Command> commands) {}
@@ -53,7 +53,7 @@ final class RandomCommands {
     private Command command(long term) {
         int kind = random.nextInt(100);
         if (kind < 38) {
-            revisionAbout++;
+            estimatedRevision++;
             return new Command.Put(put());
         }
         if (kind < 48) {
@@ -63,7 +63,7 @@ final class RandomCommands {
             return new Command.Txn(checkedTxn());
         }
         if (kind < 76) {
-            return Commands.compact(revisionAbout - random.nextInt(60) + random.nextInt(10));
+            return Commands.compact(estimatedRevision - random.nextInt(60) + random.nextInt(10));
         }
         if (kind < 84) {
             return Commands.grant(lease(), random.nextInt(20) == 0 ? 9_000_000_001L : 1 + random.nextInt(1000));
@@ -129,7 +129,7 @@ final class RandomCommands {
         RangeRequest.Builder range =
                 RangeRequest.newBuilder().setKey(key()).setRangeEnd(rangeEnd()).setLimit(random.nextInt(4));
         switch (random.nextInt(5)) {
-            case 0 -> range.setRevision(revisionAbout - random.nextInt(40));
+            case 0 -> range.setRevision(estimatedRevision - random.nextInt(40));
             case 1 -> range.setCountOnly(true);
             case 2 -> range.setKeysOnly(true);
             default -> {}
@@ -188,8 +188,8 @@ final class RandomCommands {
         return switch (random.nextInt(6)) {
             case 0 -> compare.setVersion(random.nextInt(4)).build();
             case 1 ->
-                compare.setCreateRevision(revisionAbout - random.nextInt(40)).build();
-            case 2 -> compare.setModRevision(revisionAbout - random.nextInt(40)).build();
+                compare.setCreateRevision(estimatedRevision - random.nextInt(40)).build();
+            case 2 -> compare.setModRevision(estimatedRevision - random.nextInt(40)).build();
             case 3 -> compare.setValue(value()).build();
             case 4 -> compare.setLease(lease()).build();
             default -> compare.build();

@@ -36,7 +36,7 @@ class ReplayTest {
             assertThat(StateDigest.of(batched.state())).isEqualTo(StateDigest.of(oneByOne.state()));
             assertThat(StateDigest.hashesOf(batched.state())).isEqualTo(StateDigest.hashesOf(oneByOne.state()));
             for (Entry entry : log) {
-                assertThat(batched.answersTo(entry.index())).isEqualTo(oneByOne.answersTo(entry.index()));
+                assertThat(batched.responsesAt(entry.index())).isEqualTo(oneByOne.responsesAt(entry.index()));
             }
         }
     }

@@ -35,7 +35,7 @@ final class Replica implements AutoCloseable {
     private final MvccConfig config;
     private final Path directory;
     private final boolean erases;
-    private final Map<Long, List<Object>> answers = new HashMap<>();
+    private final Map<Long, List<Object>> responses = new HashMap<>();
     private final Map<Long, List<String>> events = new HashMap<>();
     private int checkpoints;
     private @Nullable Path flushed;
@@ -78,8 +78,8 @@ final class Replica implements AutoCloseable {
 
     /** The responses to an entry; null if this replica never applied it. */
     @Nullable
-    List<Object> answersTo(long index) {
-        return answers.get(index);
+    List<Object> responsesAt(long index) {
+        return responses.get(index);
     }
 
     @Nullable
@@ -93,11 +93,11 @@ final class Replica implements AutoCloseable {
         for (Entry entry : batch) {
             if (entry.index() > last) {
                 assertThat(entry.index()).isEqualTo(last + 1);
-                List<Object> given = new ArrayList<>();
+                List<Object> entryResponses = new ArrayList<>();
                 entry.commands()
                         .forEach(command ->
-                                given.add(answer(command, state.apply(command, entry.index(), entry.term()))));
-                remember(answers, entry.index(), given);
+                                entryResponses.add(responseOf(command, state.apply(command, entry.index(), entry.term()))));
+                remember(responses, entry.index(), entryResponses);
                 last = entry.index();
             }
         }
@@ -170,11 +170,11 @@ final class Replica implements AutoCloseable {
         }
     }
 
-    static Object answer(Command command, Outcome outcome) {
+    static Object responseOf(Command command, Outcome outcome) {
         if (outcome instanceof Outcome.Rejected rejected) {
             return rejected.error();
         }
-        return Machine.answer((Outcome.Applied) outcome, responseTo(command));
+        return Machine.responseOf((Outcome.Applied) outcome, responseTo(command));
     }
 
     private static Message.Builder responseTo(Command command) {
@@ -202,10 +202,10 @@ final class Replica implements AutoCloseable {
             assertThat(changes.get(changes.size() - 1).revision().main()).isEqualTo(revision);
             Map<Long, List<String>> byRevision = new HashMap<>();
             for (Change change : changes) {
-                List<String> sofar =
+                List<String> revisionChanges =
                         byRevision.computeIfAbsent(change.revision().main(), main -> new ArrayList<>());
-                assertThat(change.revision().sub()).isEqualTo(sofar.size());
-                sofar.add(text(change));
+                assertThat(change.revision().sub()).isEqualTo(revisionChanges.size());
+                revisionChanges.add(text(change));
             }
             byRevision.forEach((main, delivered) -> remember(events, main, delivered));
         }

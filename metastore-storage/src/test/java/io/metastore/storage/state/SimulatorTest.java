@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SimulatorTest {
     private static final int REPLICAS = 3;
     /** Disables the cache, stores values only in the history, and compacts three records at a time. */
-    private static final MvccConfig FRUGAL = new MvccConfig(
+    private static final MvccConfig MINIMAL_MEMORY = new MvccConfig(
             0, 0, MvccConfig.DEFAULT.maxReadBytes(), 3, Duration.ZERO, MvccConfig.DEFAULT.hashedRecords(), 0);
 
     @TempDir
@@ -78,7 +78,7 @@ class SimulatorTest {
         private final Random random;
         private final List<Entry> log;
         private final List<Replica> replicas = new ArrayList<>();
-        private final List<List<Object>> expectedAnswers = new ArrayList<>();
+        private final List<List<Object>> expectedResponses = new ArrayList<>();
         private final List<StateDigest> expectedStates = new ArrayList<>();
         private final ModelState model = new ModelState();
 
@@ -86,16 +86,16 @@ class SimulatorTest {
             random = new Random(seed);
             log = new RandomCommands(seed).entries(entries);
             for (int i = 0; i < REPLICAS; i++) {
-                MvccConfig config = i == 1 ? FRUGAL : MvccConfig.DEFAULT;
+                MvccConfig config = i == 1 ? MINIMAL_MEMORY : MvccConfig.DEFAULT;
                 replicas.add(new Replica(engines, config, Files.createTempDirectory(directory, "r"), i > 0));
             }
         }
 
         void run() {
             for (Entry entry : log) {
-                List<Object> answers = new ArrayList<>();
-                entry.commands().forEach(command -> answers.add(model.apply(command, entry.term())));
-                expectedAnswers.add(answers);
+                List<Object> responses = new ArrayList<>();
+                entry.commands().forEach(command -> responses.add(model.apply(command, entry.term())));
+                expectedResponses.add(responses);
                 expectedStates.add(StateDigest.of(model));
             }
             try {
@@ -158,11 +158,11 @@ class SimulatorTest {
                 assertThat(StateDigest.hashesOf(replica.state()))
                         .isEqualTo(StateDigest.hashesOf(replicas.get(0).state()));
                 for (Entry entry : log) {
-                    List<Object> answers = replica.answersTo(entry.index());
-                    if (answers != null) {
-                        assertThat(answers)
-                                .as("answers to %s", entry)
-                                .isEqualTo(expectedAnswers.get((int) entry.index() - 1));
+                    List<Object> responses = replica.responsesAt(entry.index());
+                    if (responses != null) {
+                        assertThat(responses)
+                                .as("responses to %s", entry)
+                                .isEqualTo(expectedResponses.get((int) entry.index() - 1));
                     }
                 }
                 for (long revision = 2; revision <= model.revision; revision++) {

@@ -256,7 +256,7 @@ class StateMachineTest {
 
     private List<AlarmMember> alarms(AlarmAction action, long member, AlarmType type) {
         Outcome.Applied applied = machine.applied(Commands.alarm(action, member, type));
-        return ((AlarmResponse) Machine.answer(applied, AlarmResponse.newBuilder())).getAlarmsList();
+        return ((AlarmResponse) Machine.responseOf(applied, AlarmResponse.newBuilder())).getAlarmsList();
     }
 
     private static AlarmMember alarm(long member, AlarmType type) {

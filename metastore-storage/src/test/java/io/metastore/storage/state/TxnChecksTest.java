@@ -104,10 +104,10 @@ class TxnChecksTest {
 
     @ParameterizedTest
     @CsvSource({"28, 0,", "27, 0,", "29, 0, TOO_MANY_OPS", "28, 1, TOO_MANY_OPS", "20, 8,", "20, 9, TOO_MANY_OPS"})
-    void nestedTxnGetsRemainingOperationLimit(int nested, int nestedInThat, EtcdError expected) {
-        TxnRequest.Builder inner = wide(0, nested - (nestedInThat > 0 ? 1 : 0), 0).toBuilder();
-        if (nestedInThat > 0) {
-            inner.addSuccess(op(wide(nestedInThat, 0, 0)));
+    void nestedTxnGetsRemainingOperationLimit(int nested, int doublyNested, EtcdError expected) {
+        TxnRequest.Builder inner = wide(0, nested - (doublyNested > 0 ? 1 : 0), 0).toBuilder();
+        if (doublyNested > 0) {
+            inner.addSuccess(op(wide(doublyNested, 0, 0)));
         }
         TxnRequest outer =
                 wide(0, 99, 0).toBuilder().addSuccess(op(inner.build())).build();

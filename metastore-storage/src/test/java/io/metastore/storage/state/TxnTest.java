@@ -95,9 +95,9 @@ class TxnTest {
         "0, 9, true, true", // an unknown operator succeeds
         "3, 9, true, false", // but not on the value of a missing key
     })
-    void unknownCompareEnumsBehaveAsInEtcd(int target, int relation, boolean forKey, boolean forNone) {
+    void unknownCompareEnumsBehaveAsInEtcd(int target, int relation, boolean forKey, boolean forMissingKey) {
         assertThat(holds(compare("a", target, relation))).isEqualTo(forKey);
-        assertThat(holds(compare("zzz", target, relation))).isEqualTo(forNone);
+        assertThat(holds(compare("zzz", target, relation))).isEqualTo(forMissingKey);
     }
 
     @Test

@@ -13,7 +13,7 @@ class CatchUpByKeyTest {
 
     @Test
     void sparseWatchersGetEveryEventOnceBesideAFullScan() {
-        Turns turns = new Turns();
+        ManualScheduler turns = new ManualScheduler();
         try (StoreHub hub = new StoreHub(WatchConfig.forHeap(1L << 30), turns.executor())) {
             List<Long> revisions = new ArrayList<>();
             for (int i = 0; i < EVENTS; i++) {

@@ -83,7 +83,7 @@ final class FakeClient implements WatchSubscriber {
         try {
             reply.writeTo(bytes);
             if (bytes.size() != reply.size()) {
-                throw new AssertionError("size said " + reply.size() + ", was " + bytes.size());
+                throw new AssertionError("declared size " + reply.size() + ", was " + bytes.size());
             }
             return WatchResponse.parseFrom(bytes.toByteArray()).toBuilder()
                     .setHeader(ResponseHeader.newBuilder().setRevision(reply.headerRevision()))
@@ -98,10 +98,10 @@ final class FakeClient implements WatchSubscriber {
     }
 
     /** The responses received since the last call. */
-    List<WatchResponse> news() {
-        List<WatchResponse> news = List.copyOf(received.subList(taken, received.size()));
+    List<WatchResponse> newResponses() {
+        List<WatchResponse> unread = List.copyOf(received.subList(taken, received.size()));
         taken = received.size();
-        return news;
+        return unread;
     }
 
     List<Event> eventsOf(long watchId) {

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /** A watch hub over a model history, with executors that the test runs manually. */
 final class HubFixture {
     final ModelHistory history = new ModelHistory();
-    final Turns turns = new Turns();
+    final ManualScheduler turns = new ManualScheduler();
     final List<Throwable> fatal = new ArrayList<>();
     final Executor catchUp = turns.executor();
     final Executor lane = turns.executor();

@@ -23,7 +23,7 @@ class LargeRevisionTest {
     private static final List<String> KEYS =
             IntStream.range(1000, 2000).mapToObj(i -> "k" + i).toList();
 
-    private final Turns turns = new Turns();
+    private final ManualScheduler turns = new ManualScheduler();
     private final StoreHub store = new StoreHub(MvccConfig.forHeap(160_000), WatchConfig.tiny(), turns.executor());
     private FakeClient client;
 

@@ -28,28 +28,28 @@ final class ModelHistory implements WatchHistory {
 
     /** Writes one transaction, such as {@code "put a 1, del b"}, without publishing its revision. */
     List<Change> write(String operations) {
-        List<Change> made = new ArrayList<>();
+        List<Change> newChanges = new ArrayList<>();
         for (String operation : operations.split(", ", -1)) {
             String[] words = operation.split(" ", -1);
             Key key = Key.of(ByteString.copyFromUtf8(words[1]));
-            Revision revision = new Revision(written + 1, made.size());
+            Revision revision = new Revision(written + 1, newChanges.size());
             if (words[0].equals("put")) {
-                made.add(put(key, words[2], revision));
+                newChanges.add(put(key, words[2], revision));
             } else if (live.remove(key) != null) {
-                KeyValue gone = KeyValue.newBuilder()
+                KeyValue tombstone = KeyValue.newBuilder()
                         .setKey(ByteString.copyFrom(key.bytes()))
                         .build();
-                made.add(new Change(revision, true, key, gone.toByteArray(), Revision.NONE));
+                newChanges.add(new Change(revision, true, key, tombstone.toByteArray(), Revision.NONE));
             }
         }
-        if (!made.isEmpty()) {
+        if (!newChanges.isEmpty()) {
             written++;
-            changes.addAll(made);
-            revisions.put(written, List.copyOf(made));
-            made.forEach(change -> versions.computeIfAbsent(change.key(), key -> new TreeMap<>())
+            changes.addAll(newChanges);
+            revisions.put(written, List.copyOf(newChanges));
+            newChanges.forEach(change -> versions.computeIfAbsent(change.key(), key -> new TreeMap<>())
                     .put(written, change));
         }
-        return made;
+        return newChanges;
     }
 
     private Change put(Key key, String value, Revision revision) {

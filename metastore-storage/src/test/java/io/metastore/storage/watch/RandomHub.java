@@ -22,7 +22,7 @@ final class RandomHub {
 
     private final Random random;
     private final WatchConfig config;
-    private final Turns turns = new Turns();
+    private final ManualScheduler turns = new ManualScheduler();
     private final ModelHistory history = new ModelHistory();
     private final List<Throwable> fatal = new ArrayList<>();
     private final WatchHub hub;
@@ -43,13 +43,13 @@ final class RandomHub {
     private static final class Watch {
         final long id;
         final WatchCreateRequest request;
-        final long askedStart;
+        final long requestedStart;
         boolean canceled;
 
-        Watch(long id, WatchCreateRequest request, long askedStart) {
+        Watch(long id, WatchCreateRequest request, long requestedStart) {
             this.id = id;
             this.request = request;
-            this.askedStart = askedStart;
+            this.requestedStart = requestedStart;
         }
     }
 
@@ -222,9 +222,9 @@ final class RandomHub {
     private void checkBounds() {
         for (Client client : clients) {
             if (client.wire.stream() != null) {
-                long answers = 200 * 96L;
+                long controlResponseBytes = 200 * 96L;
                 assertThat(client.wire.stream().pendingBytes())
-                        .isLessThan(config.maxStreamBytes() + 3 * 4 * 1024 + answers);
+                        .isLessThan(config.maxStreamBytes() + 3 * 4 * 1024 + controlResponseBytes);
             }
         }
     }
@@ -287,7 +287,7 @@ final class RandomHub {
                     continue;
                 }
                 long first = response.getEvents(0).getKv().getModRevision();
-                assertThat(first).as("after what was announced").isGreaterThan(Math.max(bookmark, covered));
+                assertThat(first).as("events follow the last reported revision").isGreaterThan(Math.max(bookmark, covered));
                 covered = response.getHeader().getRevision();
                 events.addAll(response.getEventsList());
                 assertThat(covered).isGreaterThanOrEqualTo(lastRevision(events));
@@ -307,7 +307,7 @@ final class RandomHub {
         /** Checks that all events up to a progress notification's revision arrived before it. */
         private long bookmark(WatchResponse response, List<Event> events, List<Change> wanted) {
             long revision = response.getHeader().getRevision();
-            assertThat(revision).isGreaterThanOrEqualTo(watch.askedStart);
+            assertThat(revision).isGreaterThanOrEqualTo(watch.requestedStart);
             long expected = wanted.stream()
                     .filter(change -> change.revision().main() <= revision)
                     .count();

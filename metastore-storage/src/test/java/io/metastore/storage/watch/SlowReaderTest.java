@@ -66,7 +66,7 @@ class SlowReaderTest {
         for (int i = 0; i < 200; i++) {
             store.write("put a " + "v".repeat(1000));
             for (FakeClient client : healthy) {
-                assertThat(client.received()).as("told at once").hasSize(i + 2);
+                assertThat(client.received()).as("delivered immediately").hasSize(i + 2);
             }
         }
         assertThat(stuck.received()).isEmpty();

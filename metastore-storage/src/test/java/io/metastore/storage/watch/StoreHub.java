@@ -32,13 +32,13 @@ final class StoreHub implements AutoCloseable {
 
     /** Publishes one transaction, such as {@code "put a 1, del b"}. */
     List<Change> write(String operations) {
-        List<Change> changes = writeUnseen(operations);
+        List<Change> changes = writeWithoutNotifying(operations);
         hub.published(store.currentRevision(), changes);
         return changes;
     }
 
     /** Writes to the store without notifying the hub, like a snapshot install. */
-    List<Change> writeUnseen(String operations) {
+    List<Change> writeWithoutNotifying(String operations) {
         WriteTxn writer = store.writer();
         writer.begin();
         for (String operation : operations.split(", ", -1)) {

@@ -23,9 +23,9 @@ class WatchHubTest {
     private final HubFixture store = new HubFixture(WatchConfig.forHeap(1L << 30));
     private final FakeClient client = store.client();
 
-    private List<String> news() {
+    private List<String> newResponses() {
         store.settle();
-        return lines(client.news());
+        return lines(client.newResponses());
     }
 
     // ---- create
@@ -38,7 +38,7 @@ class WatchHubTest {
         store.write("put b 1");
         store.write("del a");
 
-        assertThat(news()).containsExactly("0 h 2 created", "0 h 3: PUT a@3=1", "0 h 5: DELETE a@5");
+        assertThat(newResponses()).containsExactly("0 h 2 created", "0 h 3: PUT a@3=1", "0 h 5: DELETE a@5");
     }
 
     @Test
@@ -48,7 +48,7 @@ class WatchHubTest {
         client.create(key("a"));
         client.create(key("a").setWatchId(-7));
 
-        assertThat(news()).containsExactly("1 h 1 created", "0 h 1 created", "2 h 1 created", "-7 h 1 created");
+        assertThat(newResponses()).containsExactly("1 h 1 created", "0 h 1 created", "2 h 1 created", "-7 h 1 created");
     }
 
     @Test
@@ -57,7 +57,7 @@ class WatchHubTest {
         client.create(key("b").setWatchId(5));
         store.write("put a 1, put b 1");
 
-        assertThat(news())
+        assertThat(newResponses())
                 .containsExactly(
                         "5 h 1 created",
                         "-1 h 1 created canceled 'mvcc: duplicate watch ID provided on the WatchStream'",
@@ -71,7 +71,7 @@ class WatchHubTest {
         client.create(key("b").setWatchId(5));
         store.write("put a 1, put b 1");
 
-        assertThat(news()).containsExactly("5 h 1 created", "5 h 1 canceled", "5 h 1 created", "5 h 2: PUT b@2=1");
+        assertThat(newResponses()).containsExactly("5 h 1 created", "5 h 1 canceled", "5 h 1 created", "5 h 2: PUT b@2=1");
     }
 
     @Test
@@ -80,14 +80,14 @@ class WatchHubTest {
         client.create(range("b", "b"));
 
         String refused = "-1 h 1 created canceled 'mvcc: watcher range is empty'";
-        assertThat(news()).containsExactly(refused, refused);
+        assertThat(newResponses()).containsExactly(refused, refused);
     }
 
     @Test
     void aNegativeStartIsRefused() {
         client.create(key("a").setStartRevision(-1));
 
-        assertThat(news())
+        assertThat(newResponses())
                 .containsExactly("-1 h 1 created canceled 'etcdserver: mvcc: required revision has been compacted'");
     }
 
@@ -98,7 +98,7 @@ class WatchHubTest {
         guarded.create(everything());
         store.settle();
 
-        assertThat(lines(guarded.news())).containsExactly("0 h 1 created", "-1 h 1 created canceled 'no'");
+        assertThat(lines(guarded.newResponses())).containsExactly("0 h 1 created", "-1 h 1 created canceled 'no'");
     }
 
     @Test
@@ -106,7 +106,7 @@ class WatchHubTest {
         client.create(range("", "\0"));
         store.write("put a 1");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1");
     }
 
     @Test
@@ -114,7 +114,7 @@ class WatchHubTest {
         client.create(key(""));
         store.write("put a 1, put \0 1");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT \0@2=1");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT \0@2=1");
     }
 
     @Test
@@ -125,7 +125,7 @@ class WatchHubTest {
         client.create(key("a").setStartRevision(2));
         store.write("put a 3");
 
-        assertThat(news()).containsExactly("0 h 4 created", "0 h 4: PUT a@2=1, PUT a@4=2", "0 h 5: PUT a@5=3");
+        assertThat(newResponses()).containsExactly("0 h 4 created", "0 h 4: PUT a@2=1, PUT a@4=2", "0 h 5: PUT a@5=3");
     }
 
     @Test
@@ -149,7 +149,7 @@ class WatchHubTest {
         store.write("put a 3");
         store.write("put a 4");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 4: PUT a@4=3", "0 h 5: PUT a@5=4");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 4: PUT a@4=3", "0 h 5: PUT a@5=4");
     }
 
     @Test
@@ -159,7 +159,7 @@ class WatchHubTest {
         store.writeBatch("put a 1", "put a 2", "put a 3", "put a 4");
         store.settle();
 
-        assertThat(lines(client.news()))
+        assertThat(lines(client.newResponses()))
                 .containsExactlyInAnyOrder(
                         "0 h 1 created",
                         "1 h 1 created",
@@ -177,7 +177,7 @@ class WatchHubTest {
         store.write("put a 4");
         store.write("put a 5");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 6: PUT a@6=5");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 6: PUT a@6=5");
     }
 
     // ---- delivery
@@ -188,7 +188,7 @@ class WatchHubTest {
         client.create(everything());
         store.write("put b 1, put c 1, del a");
 
-        assertThat(news()).containsExactly("0 h 2 created", "0 h 3: PUT b@3=1, PUT c@3=1, DELETE a@3");
+        assertThat(newResponses()).containsExactly("0 h 2 created", "0 h 3: PUT b@3=1, PUT c@3=1, DELETE a@3");
     }
 
     @Test
@@ -196,7 +196,7 @@ class WatchHubTest {
         client.create(key("a"));
         store.writeBatch("put a 1", "put b 1", "put a 2", "put b 2");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 4: PUT a@2=1, PUT a@4=2");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 4: PUT a@2=1, PUT a@4=2");
     }
 
     @Test
@@ -209,7 +209,7 @@ class WatchHubTest {
         store.write("del a");
         store.settle();
 
-        assertThat(lines(client.news()).stream().filter(line -> line.contains(":")))
+        assertThat(lines(client.newResponses()).stream().filter(line -> line.contains(":")))
                 .containsExactlyInAnyOrder(
                         "1 h 2: PUT a@2=1", "3 h 2: PUT a@2=1", "0 h 3: DELETE a@3", "3 h 3: DELETE a@3");
     }
@@ -224,8 +224,8 @@ class WatchHubTest {
         store.write("put a 3");
         store.settle();
 
-        List<WatchResponse> news = client.news();
-        assertThat(lines(news.stream()
+        List<WatchResponse> newResponses = client.newResponses();
+        assertThat(lines(newResponses.stream()
                         .filter(response -> response.getWatchId() == 0)
                         .toList()))
                 .containsExactly(
@@ -234,7 +234,7 @@ class WatchHubTest {
                         "0 h 3: PUT a@3=2 (was 1)",
                         "0 h 4: DELETE a@4 (was 2)",
                         "0 h 5: PUT a@5=3");
-        assertThat(lines(news.stream()
+        assertThat(lines(newResponses.stream()
                         .filter(response -> response.getWatchId() == 1)
                         .toList()))
                 .doesNotContain("(was");
@@ -261,7 +261,7 @@ class WatchHubTest {
         client.create(key("a").setPrevKv(true));
         store.write("put a 1, del a");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1, DELETE a@2");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1, DELETE a@2");
     }
 
     @Test
@@ -287,7 +287,7 @@ class WatchHubTest {
         store.settle();
 
         assertThat(client.eventsOf(0)).hasSize(5001);
-        List<WatchResponse> parts = client.news().stream()
+        List<WatchResponse> parts = client.newResponses().stream()
                 .filter(response -> response.getEventsCount() > 0)
                 .toList();
         assertThat(parts).hasSize(3).allSatisfy(part -> assertThat(part.getEventsCount())
@@ -303,7 +303,7 @@ class WatchHubTest {
         store.writeBatch("put a " + large, "put b " + large, "put c " + large, "put d " + large);
         store.settle();
 
-        assertThat(client.news().stream().map(WatchResponse::getEventsCount)).containsExactly(0, 2, 2);
+        assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount)).containsExactly(0, 2, 2);
     }
 
     @Test
@@ -313,7 +313,7 @@ class WatchHubTest {
         store.writeBatch("put a 1", "put b " + large + ", put c " + large + ", put d " + large, "put e 1");
         store.settle();
 
-        assertThat(client.news().stream().map(WatchResponse::getEventsCount)).containsExactly(0, 1, 3, 1);
+        assertThat(client.newResponses().stream().map(WatchResponse::getEventsCount)).containsExactly(0, 1, 3, 1);
     }
 
     // ---- cancel
@@ -326,25 +326,25 @@ class WatchHubTest {
         client.stream().cancel(0);
         store.write("put a 2");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "0 h 2 canceled");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "0 h 2 canceled");
     }
 
     @Test
     void anUnknownIdIsIgnored() {
         client.stream().cancel(7);
 
-        assertThat(news()).isEmpty();
+        assertThat(newResponses()).isEmpty();
     }
 
     @Test
     void aClosedStreamFreesItsWatches() {
         client.create(key("a"));
         client.create(everything().setStartRevision(1));
-        client.news();
+        client.newResponses();
         client.stream().close();
         store.write("put a 1");
 
-        assertThat(news()).isEmpty();
+        assertThat(newResponses()).isEmpty();
         assertThat(store.hub.watchers()).isZero();
         assertThat(store.hub.streams()).isZero();
         assertThat(store.hub.slowWatchers()).isZero();
@@ -360,7 +360,7 @@ class WatchHubTest {
         store.compact(4);
         client.create(everything().setStartRevision(3));
 
-        assertThat(news()).containsExactly("0 h 4 created", "0 h 0 canceled compact_revision 4");
+        assertThat(newResponses()).containsExactly("0 h 4 created", "0 h 0 canceled compact_revision 4");
     }
 
     @Test
@@ -371,7 +371,7 @@ class WatchHubTest {
         store.compact(4);
         client.create(everything().setStartRevision(4));
 
-        assertThat(news()).containsExactly("0 h 4 created", "0 h 4: DELETE a@4");
+        assertThat(newResponses()).containsExactly("0 h 4 created", "0 h 4: DELETE a@4");
     }
 
     @Test
@@ -384,7 +384,7 @@ class WatchHubTest {
         store.compact(4);
         client.create(everything().setStartRevision(4).setPrevKv(true));
 
-        assertThat(news())
+        assertThat(newResponses())
                 .containsExactly(
                         "0 h 6 created", "0 h 6: DELETE a@4, PUT a@5=3, PUT b@6=1, PUT c@6=1, DELETE a@6 (was 3)");
     }
@@ -394,11 +394,11 @@ class WatchHubTest {
         client.create(everything().setPrevKv(true));
         store.write("put a 1");
         store.write("put a 2");
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "0 h 3: PUT a@3=2 (was 1)");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "0 h 3: PUT a@3=2 (was 1)");
         store.compact(3);
         client.create(everything().setStartRevision(3).setPrevKv(true));
 
-        assertThat(news()).containsExactly("1 h 3 created", "1 h 3: PUT a@3=2");
+        assertThat(newResponses()).containsExactly("1 h 3 created", "1 h 3: PUT a@3=2");
     }
 
     @Test
@@ -409,7 +409,7 @@ class WatchHubTest {
         store.compact(2);
         store.write("put a 2");
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "0 h 3: PUT a@3=2");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "0 h 3: PUT a@3=2");
     }
 
     @Test
@@ -419,7 +419,7 @@ class WatchHubTest {
         store.install("put a 1", "put a 2", "put a 3");
         store.compact(3);
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 0 canceled compact_revision 3");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 0 canceled compact_revision 3");
     }
 
     @Test
@@ -431,7 +431,7 @@ class WatchHubTest {
         client.stream().cancel(3);
         client.create(everything().setWatchId(3));
 
-        assertThat(news())
+        assertThat(newResponses())
                 .containsExactly(
                         "3 h 2 created",
                         "3 h 0 canceled compact_revision 2",
@@ -464,7 +464,7 @@ class WatchHubTest {
         store.write("put c 1");
         client.stream().requestProgress();
 
-        assertThat(news()).containsExactly("0 h 1 created", "1 h 1 created", "-1 h 2");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "1 h 1 created", "-1 h 2");
     }
 
     @Test
@@ -473,7 +473,7 @@ class WatchHubTest {
         client.create(key("a"));
         client.stream().requestProgress();
 
-        assertThat(news()).containsExactly("0 h 2 created", "-1 h 2");
+        assertThat(newResponses()).containsExactly("0 h 2 created", "-1 h 2");
     }
 
     @Test
@@ -482,14 +482,14 @@ class WatchHubTest {
         store.write("put a 1");
         client.stream().requestProgress();
 
-        assertThat(news()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "-1 h 2");
+        assertThat(newResponses()).containsExactly("0 h 1 created", "0 h 2: PUT a@2=1", "-1 h 2");
     }
 
     @Test
     void manualProgressWithoutWatchesIsDropped() {
         client.stream().requestProgress();
 
-        assertThat(news()).isEmpty();
+        assertThat(newResponses()).isEmpty();
     }
 
     @Test
@@ -499,10 +499,10 @@ class WatchHubTest {
         client.create(key("a"));
         client.create(key("a").setStartRevision(2));
         client.stream().requestProgress();
-        assertThat(news()).noneMatch(line -> line.startsWith("-1"));
+        assertThat(newResponses()).noneMatch(line -> line.startsWith("-1"));
 
         client.stream().requestProgress();
-        assertThat(news()).containsExactly("-1 h 3");
+        assertThat(newResponses()).containsExactly("-1 h 3");
     }
 
     @Test
@@ -510,11 +510,11 @@ class WatchHubTest {
         client.create(key("a").setStartRevision(3));
         store.write("put b 1");
         client.stream().requestProgress();
-        assertThat(news()).containsExactly("0 h 1 created");
+        assertThat(newResponses()).containsExactly("0 h 1 created");
 
         store.write("put b 1");
         client.stream().requestProgress();
-        assertThat(news()).containsExactly("-1 h 3");
+        assertThat(newResponses()).containsExactly("-1 h 3");
     }
 
     @Test
@@ -524,11 +524,11 @@ class WatchHubTest {
         client.create(key("a").setStartRevision(1));
         client.create(key("a"));
         client.stream().requestProgress();
-        assertThat(news()).noneMatch(line -> line.startsWith("-1"));
+        assertThat(newResponses()).noneMatch(line -> line.startsWith("-1"));
 
         client.stream().cancel(0);
         client.stream().requestProgress();
-        assertThat(news()).containsExactly("0 h 2 canceled", "-1 h 2");
+        assertThat(newResponses()).containsExactly("0 h 2 canceled", "-1 h 2");
     }
 
     @Test
@@ -538,10 +538,10 @@ class WatchHubTest {
         var changes = store.history.write("put a 1");
         store.history.publish(2);
         client.stream().requestProgress();
-        assertThat(news()).containsExactly("0 h 1 created");
+        assertThat(newResponses()).containsExactly("0 h 1 created");
 
         store.hub.published(2, changes);
-        assertThat(news()).containsExactly("0 h 2: PUT a@2=1", "-1 h 2");
+        assertThat(newResponses()).containsExactly("0 h 2: PUT a@2=1", "-1 h 2");
     }
 
     @Test
@@ -556,10 +556,10 @@ class WatchHubTest {
         store.history.publish(4);
         store.settle();
         store.hub.published(3, first);
-        assertThat(news()).containsExactly("0 h 2 created", "0 h 4: PUT a@2=0, PUT a@3=1, PUT a@4=2");
+        assertThat(newResponses()).containsExactly("0 h 2 created", "0 h 4: PUT a@2=0, PUT a@3=1, PUT a@4=2");
 
         store.hub.published(4, second);
-        assertThat(news()).containsExactly("-1 h 4");
+        assertThat(newResponses()).containsExactly("-1 h 4");
     }
 
     @Test
@@ -569,11 +569,11 @@ class WatchHubTest {
         client.create(key("c"));
         store.write("put b 1");
         client.stream().progressTick();
-        assertThat(news())
+        assertThat(newResponses())
                 .containsExactly("0 h 1 created", "1 h 1 created", "2 h 1 created", "1 h 2: PUT b@2=1", "0 h 2");
 
         client.stream().progressTick();
-        assertThat(news()).containsExactlyInAnyOrder("0 h 2", "1 h 2");
+        assertThat(newResponses()).containsExactlyInAnyOrder("0 h 2", "1 h 2");
     }
 
     @Test
@@ -581,14 +581,14 @@ class WatchHubTest {
         for (int i = 0; i < 2_500; i++) {
             client.create(key("a").setProgressNotify(true));
         }
-        client.news();
+        client.newResponses();
         client.stopsReading();
         client.stream().progressTick();
         client.reads(1_500);
         store.settle();
         client.reads(Long.MAX_VALUE);
 
-        assertThat(news()).hasSize(2_500).doesNotHaveDuplicates();
+        assertThat(newResponses()).hasSize(2_500).doesNotHaveDuplicates();
     }
 
     /**
@@ -599,7 +599,7 @@ class WatchHubTest {
         for (int i = 0; i < 1_001; i++) {
             client.create(key("a").setProgressNotify(true));
         }
-        client.news();
+        client.newResponses();
         client.stopsReading();
         client.stream().progressTick();
         store.install("put a 1");
@@ -608,7 +608,7 @@ class WatchHubTest {
         store.settle();
         client.reads(Long.MAX_VALUE);
 
-        List<String> delivered = news();
+        List<String> delivered = newResponses();
         assertThat(delivered).hasSize(1_000 + 1_001 + 1);
         assertThat(delivered.get(delivered.size() - 1)).endsWith(" h 3");
     }
@@ -618,11 +618,11 @@ class WatchHubTest {
         client.create(key("a").setStartRevision(3).setProgressNotify(true));
         store.write("put b 1");
         client.stream().progressTick();
-        assertThat(news()).containsExactly("0 h 1 created");
+        assertThat(newResponses()).containsExactly("0 h 1 created");
 
         store.write("put b 2");
         client.stream().progressTick();
-        assertThat(news()).containsExactly("0 h 3");
+        assertThat(newResponses()).containsExactly("0 h 3");
     }
 
     @Test
@@ -631,7 +631,7 @@ class WatchHubTest {
         client.create(key("a").setStartRevision(2).setProgressNotify(true));
         client.stream().progressTick();
 
-        assertThat(news()).containsExactly("0 h 2 created", "0 h 2: PUT a@2=1");
+        assertThat(newResponses()).containsExactly("0 h 2 created", "0 h 2: PUT a@2=1");
     }
 
     // ---- limits
@@ -664,14 +664,14 @@ class WatchHubTest {
         }
         small.settle();
 
-        List<String> answers = lines(greedy.news());
-        assertThat(answers.get(99)).isEqualTo("99 h 1 created");
-        assertThat(answers.get(100))
+        List<String> responseLines = lines(greedy.newResponses());
+        assertThat(responseLines.get(99)).isEqualTo("99 h 1 created");
+        assertThat(responseLines.get(100))
                 .isEqualTo("-1 h 1 created canceled 'too many watches on this member: the limit is 100'");
         greedy.stream().cancel(0);
         greedy.create(key("a"));
         small.settle();
-        assertThat(lines(greedy.news())).containsExactly("0 h 1 canceled", "100 h 1 created");
+        assertThat(lines(greedy.newResponses())).containsExactly("0 h 1 canceled", "100 h 1 created");
     }
 
     @Test
@@ -687,7 +687,7 @@ class WatchHubTest {
         small.settle();
 
         assertThat(small.hub.watchers()).isEqualTo(100);
-        assertThat(lines(last.news()).get(39))
+        assertThat(lines(last.newResponses()).get(39))
                 .isEqualTo("-1 h 1 created canceled 'too many watches on this member: the limit is 100'");
     }
 
@@ -723,18 +723,18 @@ class WatchHubTest {
         guarded.create(key("a"));
         guarded.create(key("b"));
         store.settle();
-        guarded.news();
+        guarded.newResponses();
         guarded.stream().recheck();
-        assertThat(guarded.news()).isEmpty();
+        assertThat(guarded.newResponses()).isEmpty();
 
         lost.add("a");
         guarded.stream().recheck();
         store.write("put a 1, put b 1");
 
-        assertThat(lines(guarded.news())).containsExactly("0 h 1 canceled 'no longer yours'", "1 h 2: PUT b@2=1");
+        assertThat(lines(guarded.newResponses())).containsExactly("0 h 1 canceled 'no longer yours'", "1 h 2: PUT b@2=1");
         guarded.stream().recheck();
         guarded.stream().cancel(0);
         store.settle();
-        assertThat(guarded.news()).as("it is gone").isEmpty();
+        assertThat(guarded.newResponses()).as("the watch is already canceled").isEmpty();
     }
 }

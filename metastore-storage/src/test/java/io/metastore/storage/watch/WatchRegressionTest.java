@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests past etcd watch bugs against a real store. */
 @Timeout(60)
 class WatchRegressionTest {
-    private final Turns turns = new Turns();
+    private final ManualScheduler turns = new ManualScheduler();
     private final StoreHub store = new StoreHub(WatchConfig.forHeap(1L << 30), turns.executor());
     private final Executor lane = turns.executor();
     private final FakeClient client = new FakeClient(lane).connect(store.hub);
@@ -25,24 +25,24 @@ class WatchRegressionTest {
         store.close();
     }
 
-    private List<String> news() {
+    private List<String> newResponses() {
         turns.runAll();
         store.assertHealthy();
-        return lines(client.news());
+        return lines(client.newResponses());
     }
 
     @Test
     @DisplayName("etcd#15220: progress never overtakes the events it covers")
     void progressFollowsTheEventsItCovers() {
         client.create(everything().setStartRevision(2));
-        news();
+        newResponses();
         client.stopsReading();
         for (int i = 0; i < 100; i++) {
             store.write("put a " + i);
             client.stream().requestProgress();
         }
         client.reads(Long.MAX_VALUE);
-        news();
+        newResponses();
 
         long covered = 1;
         for (var response : client.received()) {
@@ -58,25 +58,25 @@ class WatchRegressionTest {
     }
 
     @Test
-    @DisplayName("etcd#15271, #20221: a watch of the future hears nothing earlier, over a snapshot either")
+    @DisplayName("etcd#15271, #20221: a watch at a future revision gets no earlier events, even after a snapshot")
     void futureWatchReceivesNothingBeforeItsStart() {
         client.create(everything().setStartRevision(6).setProgressNotify(true));
-        assertThat(news()).containsExactly("0 h 1 created");
-        store.writeUnseen("put a 1");
-        store.writeUnseen("put a 2");
+        assertThat(newResponses()).containsExactly("0 h 1 created");
+        store.writeWithoutNotifying("put a 1");
+        store.writeWithoutNotifying("put a 2");
         store.hub.reset();
         client.stream().progressTick();
         client.stream().requestProgress();
         store.write("put a 3");
         client.stream().progressTick();
         client.stream().requestProgress();
-        assertThat(news()).isEmpty();
+        assertThat(newResponses()).isEmpty();
 
-        store.writeUnseen("put a 4");
-        store.writeUnseen("put a 5");
-        store.writeUnseen("put a 6");
+        store.writeWithoutNotifying("put a 4");
+        store.writeWithoutNotifying("put a 5");
+        store.writeWithoutNotifying("put a 6");
         store.hub.reset();
-        assertThat(news()).containsExactly("0 h 7: PUT a@6=5, PUT a@7=6");
+        assertThat(newResponses()).containsExactly("0 h 7: PUT a@6=5, PUT a@7=6");
     }
 
     @Test
@@ -94,7 +94,7 @@ class WatchRegressionTest {
             }
         }
         client.reads(Long.MAX_VALUE);
-        news();
+        newResponses();
 
         for (int id = 0; id < 20; id++) {
             assertThat(client.eventsOf(id)).hasSize(2000);
@@ -102,38 +102,38 @@ class WatchRegressionTest {
     }
 
     @Test
-    @DisplayName("etcd#18089, #19179: a deletion at the compact revision is told to who starts there")
+    @DisplayName("etcd#18089, #19179: a deletion at the compact revision reaches a watcher that starts there")
     void deleteAtCompactRevisionIsDelivered() {
         store.write("put a 1");
         store.write("put b 1");
         store.write("del a");
         store.compact(4);
         client.create(key("a").setStartRevision(4));
-        assertThat(news()).containsExactly("0 h 4 created", "0 h 4: DELETE a@4");
+        assertThat(newResponses()).containsExactly("0 h 4 created", "0 h 4: DELETE a@4");
 
         store.write("put b 2");
         store.compact(5);
         client.create(key("a").setStartRevision(5));
-        assertThat(news()).containsExactly("1 h 5 created");
+        assertThat(newResponses()).containsExactly("1 h 5 created");
     }
 
     @Test
-    @DisplayName("a deletion at the compact revision is told to who was behind, too")
+    @DisplayName("a deletion at the compact revision also reaches an unsynced watcher")
     void laggingWatcherGetsDeleteAtCompactRevisionOrIsCanceled() {
         client.create(key("a"));
-        news();
-        store.writeUnseen("put a 1");
-        store.writeUnseen("del a");
+        newResponses();
+        store.writeWithoutNotifying("put a 1");
+        store.writeWithoutNotifying("del a");
         store.hub.reset();
         turns.runAll();
         store.compact(3);
-        assertThat(news()).containsExactly("0 h 3: PUT a@2=1, DELETE a@3");
+        assertThat(newResponses()).containsExactly("0 h 3: PUT a@2=1, DELETE a@3");
 
-        store.writeUnseen("put a 1");
-        store.writeUnseen("del a");
+        store.writeWithoutNotifying("put a 1");
+        store.writeWithoutNotifying("del a");
         store.compact(5);
         store.hub.reset();
-        assertThat(news()).containsExactly("0 h 0 canceled compact_revision 5");
+        assertThat(newResponses()).containsExactly("0 h 0 canceled compact_revision 5");
     }
 
     @Test
@@ -145,20 +145,20 @@ class WatchRegressionTest {
         store.write("del a");
         store.write("put a 3");
         turns.runAll();
-        client.news();
+        client.newResponses();
         store.write("put b 1, put c 1, del a");
-        assertThat(news()).containsExactly("0 h 6: PUT b@6=1, PUT c@6=1, DELETE a@6");
+        assertThat(newResponses()).containsExactly("0 h 6: PUT b@6=1, PUT c@6=1, DELETE a@6");
 
         store.compact(4);
         client.create(everything().setStartRevision(3));
-        assertThat(news()).containsExactly("1 h 6 created", "1 h 0 canceled compact_revision 4");
+        assertThat(newResponses()).containsExactly("1 h 6 created", "1 h 0 canceled compact_revision 4");
         client.create(everything().setStartRevision(4).setPrevKv(true));
-        assertThat(news())
+        assertThat(newResponses())
                 .containsExactly(
                         "2 h 6 created", "2 h 6: DELETE a@4, PUT a@5=3, PUT b@6=1, PUT c@6=1, DELETE a@6 (was 3)");
 
         store.write("put d 1, put e 1");
         store.write("del d, del e");
-        assertThat(news()).contains("0 h 8: PUT d@7=1, PUT e@7=1, DELETE d@8, DELETE e@8");
+        assertThat(newResponses()).contains("0 h 8: PUT d@7=1, PUT e@7=1, DELETE d@8, DELETE e@8");
     }
 }

@@ -21,13 +21,13 @@ public final class DiskStallWatchdog implements Runnable {
     private final NodeStatus nodeStatus;
     private final SegmentedLog segments;
     private final long timeoutNanos;
-    private final Runnable handOver;
+    private final Runnable transferLeadership;
     private final Executor executor;
-    private final AtomicBoolean handingOver = new AtomicBoolean();
+    private final AtomicBoolean transferInProgress = new AtomicBoolean();
 
     /**
      * @param timeoutNanos how long a log write may take
-     * @param handOver transfers leadership
+     * @param transferLeadership transfers leadership
      * @param executor may block on the node lock, and must not need the disk
      */
     public DiskStallWatchdog(
@@ -35,13 +35,13 @@ public final class DiskStallWatchdog implements Runnable {
             NodeStatus nodeStatus,
             SegmentedLog segments,
             long timeoutNanos,
-            Runnable handOver,
+            Runnable transferLeadership,
             Executor executor) {
         this.node = node;
         this.nodeStatus = nodeStatus;
         this.segments = segments;
         this.timeoutNanos = timeoutNanos;
-        this.handOver = handOver;
+        this.transferLeadership = transferLeadership;
         this.executor = executor;
     }
 
@@ -50,18 +50,18 @@ public final class DiskStallWatchdog implements Runnable {
     public void run() {
         long nanos = segments.writingNanos();
         // Query jraft directly: the apply thread, which reports a step-down, is also blocked on the disk.
-        boolean leadsOthers = node.isLeader(false) && !nodeStatus.isSoleVoter();
-        if (nanos > timeoutNanos && leadsOthers && handingOver.compareAndSet(false, true)) {
+        boolean isLeaderWithPeers = node.isLeader(false) && !nodeStatus.isSoleVoter();
+        if (nanos > timeoutNanos && isLeaderWithPeers && transferInProgress.compareAndSet(false, true)) {
             log.warn("raft log write has stalled, transferring leadership ms={}", TimeUnit.NANOSECONDS.toMillis(nanos));
-            executor.execute(this::handOverOnce);
+            executor.execute(this::transferLeadershipOnce);
         }
     }
 
-    private void handOverOnce() {
+    private void transferLeadershipOnce() {
         try {
-            handOver.run();
+            transferLeadership.run();
         } finally {
-            handingOver.set(false);
+            transferInProgress.set(false);
         }
     }
 }

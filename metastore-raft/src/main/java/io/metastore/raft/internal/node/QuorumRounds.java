@@ -69,13 +69,13 @@ public final class QuorumRounds implements ReadIndexSource {
                 // In a separate task: jraft holds a monitor here that it also takes under the node lock, and the
                 // callback takes the node lock.
                 try {
-                    executor.execute(() -> tell(status));
+                    executor.execute(() -> reportResult(status));
                 } catch (RejectedExecutionException e) {
-                    log.debug("closing already", e);
+                    log.debug("read index result dropped during shutdown", e);
                 }
             }
 
-            private void tell(Status status) {
+            private void reportResult(Status status) {
                 if (status.isOk() && getResponse().getSuccess()) {
                     found.accept(getResponse().getIndex());
                 } else {

@@ -110,7 +110,7 @@ public final class StartChecks {
         if (vote == null) {
             if (hasEntries || appliedIndex > 0) {
                 throw new RaftStartException(
-                        "there is a raft log but no raft meta data in %s: this member may have voted and not know it"
+                        "there is a raft log but no raft meta data in %s: this member may have lost its vote"
                                 .formatted(Directories.meta(dir)));
             }
             return;

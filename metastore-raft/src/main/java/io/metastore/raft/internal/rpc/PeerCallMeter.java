@@ -22,7 +22,7 @@ public final class PeerCallMeter {
     private final RaftObserver observer;
     private final long intervalNanos;
     private final LongSupplier nanoTime;
-    private final Map<Long, Pace> paces = new ConcurrentHashMap<>();
+    private final Map<Long, HeartbeatTiming> heartbeatTimings = new ConcurrentHashMap<>();
 
     public PeerCallMeter(RaftObserver observer, long heartbeatNanos, LongSupplier nanoTime) {
         this.observer = observer;
@@ -39,15 +39,15 @@ public final class PeerCallMeter {
     }
 
     private InvokeCallback heartbeat(long member, long term, InvokeCallback callback) {
-        Pace pace = paces.computeIfAbsent(member, id -> new Pace());
-        if (pace.sending(term, nanoTime.getAsLong(), intervalNanos)) {
+        HeartbeatTiming timing = heartbeatTimings.computeIfAbsent(member, id -> new HeartbeatTiming());
+        if (timing.sending(term, nanoTime.getAsLong(), intervalNanos)) {
             observer.heartbeatLate(member);
         }
         return new MeteredCallback(callback) {
             @Override
             void ended(@Nullable Object result, @Nullable Throwable failure) {
                 if (failure == null) {
-                    pace.answered(term, nanoTime.getAsLong());
+                    timing.answered(term, nanoTime.getAsLong());
                 }
             }
         };
@@ -66,20 +66,20 @@ public final class PeerCallMeter {
     }
 
     /** The heartbeat timing of one follower. Guarded by its own monitor. */
-    private static final class Pace {
+    private static final class HeartbeatTiming {
         private long term;
         private boolean responded;
         private long responseNanos;
 
-        synchronized boolean sending(long itsTerm, long now, long intervalNanos) {
-            boolean late = responded && term == itsTerm && now - responseNanos > 2 * intervalNanos;
-            term = itsTerm;
+        synchronized boolean sending(long requestTerm, long now, long intervalNanos) {
+            boolean late = responded && term == requestTerm && now - responseNanos > 2 * intervalNanos;
+            term = requestTerm;
             responded = false;
             return late;
         }
 
-        synchronized void answered(long itsTerm, long now) {
-            if (term == itsTerm) {
+        synchronized void answered(long requestTerm, long now) {
+            if (term == requestTerm) {
                 responded = true;
                 responseNanos = now;
             }

@@ -54,8 +54,8 @@ public final class PeerMethods {
         }
 
         /** Serializes a response. */
-        public byte[] bytesOf(Message answer) {
-            Message complete = responseOf(answer);
+        public byte[] bytesOf(Message reply) {
+            Message complete = responseOf(reply);
             int length = complete.getSerializedSize();
             byte[] bytes = new byte[length + (sealed ? CRC_BYTES : 0)];
             try {
@@ -87,12 +87,12 @@ public final class PeerMethods {
          * jraft identifies an error by its class, which serialization loses, so it goes into the response's error
          * field.
          */
-        private Message responseOf(Message answer) {
-            if (!(answer instanceof RpcRequests.ErrorResponse) || response instanceof RpcRequests.ErrorResponse) {
-                return answer;
+        private Message responseOf(Message reply) {
+            if (!(reply instanceof RpcRequests.ErrorResponse) || response instanceof RpcRequests.ErrorResponse) {
+                return reply;
             }
             return response.newBuilderForType()
-                    .setField(response.getDescriptorForType().findFieldByName("errorResponse"), answer)
+                    .setField(response.getDescriptorForType().findFieldByName("errorResponse"), reply)
                     .buildPartial();
         }
     }
@@ -172,7 +172,7 @@ public final class PeerMethods {
      * Whether a request must stay in log order: entries, probes, and TimeoutNow, which should follow all entries sent.
      * Heartbeats never refer to in-flight entries and may overtake them.
      */
-    static boolean goesWithEntries(Message request) {
+    static boolean isOrderedWithEntries(Message request) {
         return request instanceof RpcRequests.AppendEntriesRequest append
                 ? !JraftInternals.isHeartbeat(append)
                 : request instanceof RpcRequests.TimeoutNowRequest;

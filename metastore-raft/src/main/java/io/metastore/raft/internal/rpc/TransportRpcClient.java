@@ -138,7 +138,7 @@ public final class TransportRpcClient implements RpcClient {
             // A follower caps the commit index at its last entry.
             seen.told(member, Math.min(last, append.getCommittedIndex()));
             if (append.getEntriesCount() > 0) {
-                trackedCallback = noting(seen, member, last, callback);
+                trackedCallback = trackingProgress(seen, member, last, callback);
             } else if (JraftInternals.isHeartbeat(append)) {
                 trackedCallback = ReadIndexHeartbeats.guard(callback);
                 timeoutMillis = heartbeatTimeoutMillis;
@@ -170,7 +170,7 @@ public final class TransportRpcClient implements RpcClient {
                 executor == null ? Runnable::run : executor,
                 respondsOnOwnThreads && PeerMethods.isShort(message, body.length),
                 replicatorBusy);
-        if (PeerMethods.goesWithEntries(message)) {
+        if (PeerMethods.isOrderedWithEntries(message)) {
             client().callWithEntries(member, method.name(), body, timeoutMillis, reply);
             if (request instanceof AppendEntriesRequest append) {
                 commits().sent(member, append, notice -> client().callWithEntries(
@@ -198,7 +198,7 @@ public final class TransportRpcClient implements RpcClient {
     }
 
     /** Follows up on an acknowledgement after jraft has processed it. */
-    private InvokeCallback noting(PeerProgress seen, long member, long last, InvokeCallback callback) {
+    private InvokeCallback trackingProgress(PeerProgress seen, long member, long last, InvokeCallback callback) {
         return (response, failure) -> {
             callback.complete(response, failure);
             if (response instanceof AppendEntriesResponse append && append.getSuccess()) {

@@ -9,13 +9,13 @@ import java.util.function.LongPredicate;
 /** Tracks each follower's match index and the commit index that it was sent. Thread-safe. */
 public final class PeerProgress {
 
-    private record Seen(long term, long lastLogIndex) {}
+    private record Acknowledged(long term, long lastLogIndex) {}
 
-    private final Map<Long, Seen> seen = new ConcurrentHashMap<>();
+    private final Map<Long, Acknowledged> seen = new ConcurrentHashMap<>();
 
     private final Map<Long, Long> sentCommitIndexes = new ConcurrentHashMap<>();
     /** Members that were sent entries or a heartbeat. */
-    private final Set<Long> called = ConcurrentHashMap.newKeySet();
+    private final Set<Long> contacted = ConcurrentHashMap.newKeySet();
     /** Pending InstallSnapshot requests: a new one can start before the previous one is abandoned. */
     private final Map<Long, Integer> snapshots = new ConcurrentHashMap<>();
 
@@ -23,20 +23,20 @@ public final class PeerProgress {
     private final Set<Long> recovering = ConcurrentHashMap.newKeySet();
 
     public void answered(long member, long term, long lastLogIndex) {
-        seen.put(member, new Seen(term, lastLogIndex));
+        seen.put(member, new Acknowledged(term, lastLogIndex));
     }
 
     /** Records the commit index that was sent to a follower. */
     public void told(long member, long index) {
         sentCommitIndexes.merge(member, index, Math::max);
-        called.add(member);
+        contacted.add(member);
     }
 
     /** The members that this leader has contacted since the last call. */
     public Set<Long> takeCalled() {
-        Set<Long> those = Set.copyOf(called);
-        called.removeAll(those);
-        return those;
+        Set<Long> contactedMembers = Set.copyOf(contacted);
+        contacted.removeAll(contactedMembers);
+        return contactedMembers;
     }
 
     /** Records that a follower acknowledged the entries up to {@code index}. */
@@ -70,7 +70,7 @@ public final class PeerProgress {
      * compacted.
      */
     public OptionalLong lastLogIndex(long member, long term) {
-        Seen last = seen.get(member);
+        Acknowledged last = seen.get(member);
         return last == null || last.term != term || snapshots.containsKey(member)
                 ? OptionalLong.empty()
                 : OptionalLong.of(last.lastLogIndex);

@@ -64,7 +64,7 @@ public final class RaftThreads implements AutoCloseable {
         try {
             snapshot.execute(task);
         } catch (RejectedExecutionException e) {
-            log.debug("closing already", e);
+            log.debug("snapshot task rejected during shutdown", e);
         }
     }
 

@@ -21,7 +21,7 @@ public final class ThreadNames {
             Thread thread =
                     new Thread(task, String.format(Locale.ROOT, "%s-%s-%d", role, member, number.incrementAndGet()));
             thread.setDaemon(true);
-            thread.setUncaughtExceptionHandler((dying, failure) -> fatal.report("thread " + dying.getName(), failure));
+            thread.setUncaughtExceptionHandler((failedThread, failure) -> fatal.report("thread " + failedThread.getName(), failure));
             return thread;
         };
     }

@@ -33,7 +33,7 @@ public final class MetaChecksum {
     }
 
     /** For a snapshot that was written without the checksum, only index and term can be checked. */
-    static boolean isSound(LocalSnapshotPbMeta listing, SnapshotManifest manifest) {
+    static boolean isIntact(LocalSnapshotPbMeta listing, SnapshotManifest manifest) {
         SnapshotMeta meta = listing.getMeta();
         String checksum = of(meta).getChecksum();
         return meta.getLastIncludedIndex() == manifest.index()
@@ -48,20 +48,20 @@ public final class MetaChecksum {
     /** Throws if the file is missing, is corrupt or belongs to another snapshot. */
     public static void verify(Path snapshot, SnapshotManifest manifest) throws IOException {
         Path file = snapshot.resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE);
-        String damaged = "snapshot is damaged: %s is not what was written".formatted(file);
+        String message = "snapshot is damaged: %s failed its integrity check".formatted(file);
         try {
             // Avoids jraft's ProtoBufFile, which allocates whatever a corrupt length says.
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             String type = StandardCharsets.UTF_8.decode(next(bytes)).toString();
             if (!type.equals(LocalSnapshotPbMeta.getDescriptor().getFullName())
-                    || !isSound(LocalSnapshotPbMeta.parseFrom(next(bytes)), manifest)) {
-                throw new IOException(damaged);
+                    || !isIntact(LocalSnapshotPbMeta.parseFrom(next(bytes)), manifest)) {
+                throw new IOException(message);
             }
         } catch (NoSuchFileException
                 | InvalidProtocolBufferException
                 | BufferUnderflowException
                 | IndexOutOfBoundsException cause) {
-            throw new IOException(damaged, cause);
+            throw new IOException(message, cause);
         }
     }
 

@@ -61,8 +61,8 @@ public final class RemoteSnapshot {
 
         private static final long serialVersionUID = 1;
 
-        UnavailableException(String why) {
-            super(why);
+        UnavailableException(String detail) {
+            super(detail);
         }
     }
 
@@ -71,8 +71,8 @@ public final class RemoteSnapshot {
 
         private static final long serialVersionUID = 1;
 
-        DamagedException(String why) {
-            super(why);
+        DamagedException(String detail) {
+            super(detail);
         }
     }
 
@@ -132,7 +132,7 @@ public final class RemoteSnapshot {
     SnapshotMeta meta(SnapshotManifest manifest) throws UnavailableException, InterruptedException {
         try {
             LocalSnapshotPbMeta listing = LocalSnapshotPbMeta.parseFrom(read(Snapshot.JRAFT_SNAPSHOT_META_FILE));
-            if (!MetaChecksum.isSound(listing, manifest)) {
+            if (!MetaChecksum.isIntact(listing, manifest)) {
                 throw new DamagedException("%s is damaged at the leader".formatted(Snapshot.JRAFT_SNAPSHOT_META_FILE));
             }
             return listing.getMeta();

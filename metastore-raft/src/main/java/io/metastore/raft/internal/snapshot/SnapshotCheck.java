@@ -57,17 +57,17 @@ public final class SnapshotCheck implements Runnable {
         try {
             SnapshotManifest.read(snapshot).verify(snapshot, SnapshotFiles.STATE, true);
             replaced = false;
-        } catch (IOException damage) {
+        } catch (IOException corruption) {
             if (!SnapshotFiles.newest(root).equals(Optional.of(snapshot))) {
                 return; // replaced during verification
             }
             if (replaced) {
                 log.error(
                         "the state of this member is damaged and cannot be sent to followers: remove this member and add it again",
-                        damage);
+                        corruption);
                 remedy.handOver();
             } else {
-                log.error("the snapshot of this member is damaged, another is taken", damage);
+                log.error("the snapshot of this member is damaged, taking a new one", corruption);
                 replaced = true;
                 remedy.replace();
             }

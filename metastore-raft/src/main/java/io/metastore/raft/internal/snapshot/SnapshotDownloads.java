@@ -46,7 +46,7 @@ final class SnapshotDownloads {
         deleteExcept(Set.copyOf(paths.values()));
         Optional<Path> local = SnapshotFiles.newest(snapshots);
         if (local.isPresent()) {
-            SnapshotFiles.writtenDownIn(local.get()).forEach((name, content) -> {
+            SnapshotFiles.manifestEntriesOf(local.get()).forEach((name, content) -> {
                 Path path = paths.get(name);
                 if (path != null
                         && immutable.test(name)

@@ -112,7 +112,7 @@ public final class SnapshotFetch extends SnapshotCopier {
             throw new IOException("cannot create the snapshot directory");
         }
         try (writer) {
-            writer.setError(RaftError.EINTR, "not whole"); // closing a failed writer deletes its files
+            writer.setError(RaftError.EINTR, "incomplete snapshot"); // closing a failed writer deletes its files
             Path snapshot = Path.of(writer.getPath());
             writer.saveMeta(meta);
             manifest.write(snapshot);

@@ -150,7 +150,7 @@ public final class SnapshotFiles {
     private boolean finish(SnapshotWork work, Path snapshot, SnapshotMeta meta, SnapshotWriter writer, Closure done) {
         try {
             work.finish();
-            Map<String, SnapshotManifest.Content> files = writeDown(snapshot);
+            Map<String, SnapshotManifest.Content> files = describeFiles(snapshot);
             var manifest = new SnapshotManifest(meta.getLastIncludedIndex(), meta.getLastIncludedTerm(), files);
             manifest.write(snapshot);
             writer.addFile(SnapshotManifest.FILE_NAME, MetaChecksum.of(meta));
@@ -167,16 +167,16 @@ public final class SnapshotFiles {
         }
     }
 
-    private void fail(String what, Throwable failure, Closure done) {
-        fatal.report(what, failure);
-        done.run(new Status(RaftError.EIO, "%s: %s", what, failure));
+    private void fail(String description, Throwable failure, Closure done) {
+        fatal.report(description, failure);
+        done.run(new Status(RaftError.EIO, "%s: %s", description, failure));
     }
 
     /**
      * Fsyncs and checksums all files. A hard link shared with the previous snapshot keeps its recorded checksum, which
      * describes the original content.
      */
-    private Map<String, SnapshotManifest.Content> writeDown(Path snapshot) throws IOException {
+    private Map<String, SnapshotManifest.Content> describeFiles(Path snapshot) throws IOException {
         Map<Object, SnapshotManifest.Content> known = previous();
         Map<String, SnapshotManifest.Content> files = new HashMap<>();
         Set<Path> directories = new HashSet<>();
@@ -214,7 +214,7 @@ public final class SnapshotFiles {
         Optional<Path> newest = newest(root);
         if (newest.isPresent()) {
             Path snapshot = newest.get();
-            for (var entry : writtenDownIn(snapshot).entrySet()) {
+            for (var entry : manifestEntriesOf(snapshot).entrySet()) {
                 Path file = snapshot.resolve(entry.getKey());
                 if (Files.exists(file)) {
                     known.put(keyOf(file), entry.getValue());
@@ -224,12 +224,12 @@ public final class SnapshotFiles {
         return known;
     }
 
-    static Map<String, SnapshotManifest.Content> writtenDownIn(Path snapshot) {
+    static Map<String, SnapshotManifest.Content> manifestEntriesOf(Path snapshot) {
         try {
             return SnapshotManifest.read(snapshot).files();
-        } catch (IOException damaged) {
+        } catch (IOException unreadable) {
             // The new snapshot will replace it.
-            log.warn("the manifest of the last snapshot cannot be read: all files are read", damaged);
+            log.warn("the manifest of the last snapshot cannot be read: recomputing all checksums", unreadable);
             return Map.of();
         }
     }

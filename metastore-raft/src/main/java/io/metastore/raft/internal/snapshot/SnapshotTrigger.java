@@ -83,10 +83,10 @@ public final class SnapshotTrigger {
                 }
                 return following;
             }
-            CompletableFuture<Void> begun = new CompletableFuture<>();
-            running = begun;
-            begin(begun);
-            return begun;
+            CompletableFuture<Void> started = new CompletableFuture<>();
+            running = started;
+            begin(started);
+            return started;
         }
     }
 

@@ -39,7 +39,7 @@ public final class Directories {
     }
 
     /** Fsyncs a directory. */
-    interface Device {
+    interface Syncer {
         void force(Path directory) throws IOException;
     }
 
@@ -51,7 +51,7 @@ public final class Directories {
         create(dir, Directories::force);
     }
 
-    static void create(Path dir, Device device) throws IOException {
+    static void create(Path dir, Syncer syncer) throws IOException {
         boolean isNew = !Files.exists(dir);
         for (Path each : new Path[] {dir, log(dir), meta(dir), snapshot(dir)}) {
             if (!Files.isDirectory(
@@ -60,11 +60,11 @@ public final class Directories {
             }
         }
         for (Path each : new Path[] {log(dir), meta(dir), snapshot(dir), dir}) {
-            device.force(each);
+            syncer.force(each);
         }
         Path parent = dir.toAbsolutePath().getParent();
         if (isNew && parent != null) {
-            device.force(parent);
+            syncer.force(parent);
         }
     }
 

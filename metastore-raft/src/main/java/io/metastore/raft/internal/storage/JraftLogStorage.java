@@ -89,7 +89,7 @@ public final class JraftLogStorage implements LogStorage {
             }
             if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
                 manager.add(configurationOf(entry));
-                soleVoter = isSelfAlone(entry);
+                soleVoter = containsOnlySelf(entry);
                 found.add(configurationOf(entry));
             }
         }
@@ -107,7 +107,7 @@ public final class JraftLogStorage implements LogStorage {
                 old);
     }
 
-    private boolean isSelfAlone(LogEntry configuration) {
+    private boolean containsOnlySelf(LogEntry configuration) {
         List<PeerId> old = configuration.getOldPeers();
         return (old == null || old.isEmpty())
                 && configuration.getPeers().size() == 1
@@ -161,7 +161,7 @@ public final class JraftLogStorage implements LogStorage {
             for (LogEntry entry : entries) {
                 records.add(encode(entry));
                 if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
-                    soleVoter = isSelfAlone(entry);
+                    soleVoter = containsOnlySelf(entry);
                     added.add(configurationOf(entry));
                 }
             }
@@ -216,12 +216,12 @@ public final class JraftLogStorage implements LogStorage {
         void run() throws IOException;
     }
 
-    private boolean change(String what, Change change) {
+    private boolean change(String operation, Change change) {
         try {
             change.run();
             return true;
         } catch (IOException | RuntimeException e) {
-            fatal.report("raft log cannot be " + what, e);
+            fatal.report("raft log cannot be " + operation, e);
             return false;
         }
     }

@@ -51,9 +51,9 @@ public record Vote(long term, String votedFor) {
                 return vote;
             }
         } catch (NumberFormatException | IndexOutOfBoundsException e) {
-            throw damaged(file);
+            throw corruptionError(file);
         }
-        throw damaged(file);
+        throw corruptionError(file);
     }
 
     /**
@@ -66,9 +66,9 @@ public record Vote(long term, String votedFor) {
         return new Vote(term, PeerId.emptyPeer().toString());
     }
 
-    private static IOException damaged(Path file) {
+    private static IOException corruptionError(Path file) {
         return new IOException(
-                "raft meta data is damaged: %s is not what was written; this member cannot know whom it voted for"
+                "raft meta data is damaged: %s failed its integrity check; this member's vote is unknown"
                         .formatted(file));
     }
 
@@ -88,11 +88,11 @@ public record Vote(long term, String votedFor) {
         if (fsync) {
             Directories.force(dir);
         }
-        takeRoom(dir);
+        preallocate(dir);
     }
 
     /** Preallocates the next vote file, because an election can happen while the disk is full. */
-    static void takeRoom(Path dir) {
+    static void preallocate(Path dir) {
         Path next = dir.resolve(NEXT_FILE_NAME);
         try {
             Files.deleteIfExists(next); // do not overwrite a file left by a crash

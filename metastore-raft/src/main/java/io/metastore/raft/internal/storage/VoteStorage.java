@@ -29,7 +29,7 @@ public final class VoteStorage implements RaftMetaStorage {
     public boolean init(RaftMetaStorageOptions options) {
         try {
             Vote vote = Vote.read(dir);
-            Vote.takeRoom(dir);
+            Vote.preallocate(dir);
             if (vote != null) {
                 term = vote.term();
                 return votedFor.parse(vote.votedFor());

@@ -34,8 +34,8 @@ public final class CommitIndexBroadcaster {
         return new CommitIndexBroadcaster(new Log() {
             @Override
             public long commitIndex() {
-                boolean leads = node.isLeader(false) || node.getNodeState() == State.STATE_TRANSFERRING;
-                return leads ? node.internals().ballotBox().getLastCommittedIndex() : 0;
+                boolean isLeader = node.isLeader(false) || node.getNodeState() == State.STATE_TRANSFERRING;
+                return isLeader ? node.internals().ballotBox().getLastCommittedIndex() : 0;
             }
 
             @Override

@@ -30,19 +30,19 @@ public final class FollowerReadIndexPolicy {
      * here can only add a round. The incoming mode is ignored, because a former leader forwards its own choice.
      */
     public ReadIndexRequest decide(ReadIndexRequest request) {
-        PeerId asker = new PeerId();
-        boolean needsNoRound = node.isLeader(false) && asker.parse(request.getServerId()) && isMajorityWith(asker);
+        PeerId requester = new PeerId();
+        boolean needsNoRound = node.isLeader(false) && requester.parse(request.getServerId()) && isMajorityWith(requester);
         return request.toBuilder()
                 .setReadOnlyOptions(needsNoRound ? ReadOnlyType.READ_ONLY_LEASE_BASED : ReadOnlyType.READ_ONLY_SAFE)
                 .build();
     }
 
-    private boolean isMajorityWith(PeerId asker) {
+    private boolean isMajorityWith(PeerId requester) {
         PeerId leader = node.getServerId();
         List<PeerId> voters = node.latestConfiguration().getConf().getPeers();
         return voters.size() <= MAX_VOTERS
-                && !asker.equals(leader)
+                && !requester.equals(leader)
                 && voters.contains(leader)
-                && voters.contains(asker);
+                && voters.contains(requester);
     }
 }

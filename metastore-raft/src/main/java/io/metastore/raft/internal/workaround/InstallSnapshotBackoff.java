@@ -23,15 +23,15 @@ public final class InstallSnapshotBackoff {
     private static final int MAX_DOUBLINGS = 6;
 
     private final ScheduledExecutorService timer;
-    private final Runnable onDamage;
+    private final Runnable onCorruption;
 
     /** Consecutive failures per follower. */
     private final Map<Long, Integer> refusals = new ConcurrentHashMap<>();
 
-    /** @param onDamage called, on any thread, when a follower reports a corrupt snapshot */
-    public InstallSnapshotBackoff(ScheduledExecutorService timer, Runnable onDamage) {
+    /** @param onCorruption called, on any thread, when a follower reports a corrupt snapshot */
+    public InstallSnapshotBackoff(ScheduledExecutorService timer, Runnable onCorruption) {
         this.timer = timer;
-        this.onDamage = onDamage;
+        this.onCorruption = onCorruption;
     }
 
     /**
@@ -50,7 +50,7 @@ public final class InstallSnapshotBackoff {
             return;
         }
         if (response.getErrorResponse().getErrorCode() == CORRUPT.getNumber()) {
-            onDamage.run();
+            onCorruption.run();
         }
         long pause = pauseMillis(refusals.merge(member, 1, Integer::sum));
         if (pause == 0) {

@@ -33,7 +33,7 @@ public final class JraftSignal {
                 handle.invoke(null, signal, before);
             }
         } catch (ReflectiveOperationException noSuchSignal) {
-            log.debug("SIGUSR2 cannot be handled here, so not by jraft either", noSuchSignal);
+            log.debug("SIGUSR2 handling is unavailable, so jraft cannot install its handler", noSuchSignal);
         }
     }
 }

@@ -99,8 +99,8 @@ public final class LeaderAppender {
     private List<LogEntry> takeBatch(List<Runnable> afterUnlock) {
         long term = internals.term();
         ConfigurationEntry voters = internals.configuration();
-        boolean leads = node.isLeader(false);
-        boolean full = leads && !internals.log().hasAvailableCapacityToAppendEntries(1);
+        boolean isLeader = node.isLeader(false);
+        boolean full = isLeader && !internals.log().hasAvailableCapacityToAppendEntries(1);
         List<LogEntry> entries = new ArrayList<>();
         for (int taken = 0; taken < MAX_BATCH; taken++) {
             Append next = queue.poll();
@@ -109,7 +109,7 @@ public final class LeaderAppender {
             }
             if (full) {
                 afterUnlock.add(refusal(next, RaftException.Reason.BUSY, "too many requests"));
-            } else if (leads
+            } else if (isLeader
                     && (next.term() == Proposal.ANY_TERM || next.term() == term)
                     && internals
                             .ballotBox()

@@ -25,41 +25,41 @@ public final class MissingReplicatorWatchdog implements Runnable {
 
     private final NodeImpl node;
     private final PeerProgress progress;
-    private final Runnable handOver;
+    private final Runnable transferLeadership;
     private final Executor executor;
 
     /** Election timeouts for which a reachable follower has not been contacted. */
     private int ticks;
 
     /**
-     * @param handOver transfers leadership; the new leader contacts all followers
+     * @param transferLeadership transfers leadership; the new leader contacts all followers
      * @param executor may block on the node lock
      */
-    public MissingReplicatorWatchdog(NodeImpl node, PeerProgress progress, Runnable handOver, Executor executor) {
+    public MissingReplicatorWatchdog(NodeImpl node, PeerProgress progress, Runnable transferLeadership, Executor executor) {
         this.node = node;
         this.progress = progress;
-        this.handOver = handOver;
+        this.transferLeadership = transferLeadership;
         this.executor = executor;
     }
 
     /** Called once per election timeout on the timer thread. */
     @Override
     public void run() {
-        List<String> missing = node.isLeader(false) ? thereBut(progress.takeCalled()) : List.of();
+        List<String> missing = node.isLeader(false) ? reachablePeersExcept(progress.takeCalled()) : List.of();
         ticks = missing.isEmpty() ? 0 : ticks + 1;
         if (ticks == TIMEOUT_TICKS) {
             ticks = 0;
             log.warn("reachable followers have no replicator, transferring leadership members={}", missing);
-            executor.execute(handOver);
+            executor.execute(transferLeadership);
         }
     }
 
-    /** The reachable peers that are not in {@code called}. */
-    private List<String> thereBut(Set<Long> called) {
+    /** The reachable peers that are not in {@code contacted}. */
+    private List<String> reachablePeersExcept(Set<Long> contacted) {
         RaftMembers members = PeerIds.members(node.getCurrentConf());
         long self = PeerIds.memberId(node.getServerId());
         return Stream.concat(members.voters().stream(), members.learners().stream())
-                .filter(member -> member != self && !called.contains(member))
+                .filter(member -> member != self && !contacted.contains(member))
                 .filter(member ->
                         node.getRpcService().isConnected(PeerIds.of(member).getEndpoint()))
                 .map(Long::toHexString)

@@ -20,7 +20,7 @@ class PeerCallMeterTest {
     private static final long INTERVAL = 100;
 
     private final List<String> observed = new ArrayList<>();
-    private final List<Object> answers = new ArrayList<>();
+    private final List<Object> responses = new ArrayList<>();
     private long now = 1_000;
     private final RaftObserver observer = (RaftObserver) Proxy.newProxyInstance(
             RaftObserver.class.getClassLoader(), new Class<?>[] {RaftObserver.class}, (proxy, method, arguments) -> {
@@ -28,7 +28,7 @@ class PeerCallMeterTest {
                 return null;
             });
     private final PeerCallMeter meter = new PeerCallMeter(observer, INTERVAL, () -> now);
-    private final InvokeCallback jraft = (result, failure) -> answers.add(failure == null ? result : failure);
+    private final InvokeCallback jraft = (result, failure) -> responses.add(failure == null ? result : failure);
 
     private static AppendEntriesRequest.Builder append(long term) {
         return AppendEntriesRequest.newBuilder().setTerm(term);
@@ -52,7 +52,7 @@ class PeerCallMeterTest {
         now += 2 * INTERVAL + 1;
         answered(heartbeat(1));
         assertThat(observed).containsExactly("heartbeatLate[7]");
-        assertThat(answers).hasSize(3);
+        assertThat(responses).hasSize(3);
     }
 
     @Test
@@ -104,6 +104,6 @@ class PeerCallMeterTest {
                         "snapshotSent[7, true, 5]",
                         "snapshotSending[8]",
                         "snapshotSent[8, false, 0]");
-        assertThat(answers).hasSize(2);
+        assertThat(responses).hasSize(2);
     }
 }

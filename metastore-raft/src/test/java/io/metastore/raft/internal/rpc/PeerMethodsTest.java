@@ -28,9 +28,9 @@ class PeerMethodsTest {
 
         byte[] bytes = APPEND.bytesOf(error);
 
-        AppendEntriesResponse answer = (AppendEntriesResponse) APPEND.parseResponse(bytes);
-        assertThat(answer.hasTerm()).isFalse();
-        assertThat(answer.getErrorResponse()).isEqualTo(error);
+        AppendEntriesResponse parsed = (AppendEntriesResponse) APPEND.parseResponse(bytes);
+        assertThat(parsed.hasTerm()).isFalse();
+        assertThat(parsed.getErrorResponse()).isEqualTo(error);
     }
 
     @Test
@@ -53,9 +53,9 @@ class PeerMethodsTest {
 
         assertThat(getFile.parseResponse(bytes)).isEqualTo(part);
         for (int bit = 0; bit < bytes.length * 8; bit++) {
-            byte[] damaged = bytes.clone();
-            damaged[bit / 8] ^= (byte) (1 << bit % 8);
-            assertThatThrownBy(() -> getFile.parseResponse(damaged)).isInstanceOf(InvalidProtocolBufferException.class);
+            byte[] corrupt = bytes.clone();
+            corrupt[bit / 8] ^= (byte) (1 << bit % 8);
+            assertThatThrownBy(() -> getFile.parseResponse(corrupt)).isInstanceOf(InvalidProtocolBufferException.class);
         }
         assertThatThrownBy(() -> getFile.parseResponse(new byte[3])).isInstanceOf(InvalidProtocolBufferException.class);
     }

@@ -66,7 +66,7 @@ class PeerRequestsTest {
         RaftConfig config = RaftConfig.of(GROUP, FOLLOWER, List.of(FOLLOWER, LEADER), dir)
                 .withTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(1))
                 .withTransport(network);
-        follower = RaftNode.start(config, machine, (what, cause) -> {}, slowDisk);
+        follower = RaftNode.start(config, machine, (description, cause) -> {}, slowDisk);
     }
 
     @AfterEach
@@ -100,23 +100,23 @@ class PeerRequestsTest {
 
     private CompletableFuture<AppendEntriesResponse> call(AppendEntriesRequest request) {
         PeerMethods.Method method = PeerMethods.of(request);
-        CompletableFuture<AppendEntriesResponse> answer = new CompletableFuture<>();
+        CompletableFuture<AppendEntriesResponse> responseFuture = new CompletableFuture<>();
         leader.call(FOLLOWER, method.name(), request.toByteArray(), 10_000, new PeerTransport.Reply() {
             @Override
             public void answered(byte[] body) {
                 try {
-                    answer.complete((AppendEntriesResponse) method.parseResponse(body));
+                    responseFuture.complete((AppendEntriesResponse) method.parseResponse(body));
                 } catch (InvalidProtocolBufferException e) {
-                    answer.completeExceptionally(e);
+                    responseFuture.completeExceptionally(e);
                 }
             }
 
             @Override
             public void failed(Exception why) {
-                answer.completeExceptionally(why);
+                responseFuture.completeExceptionally(why);
             }
         });
-        return answer;
+        return responseFuture;
     }
 
     /** Otherwise the leader would repeatedly consider the follower unresponsive, for minutes. */
@@ -252,7 +252,7 @@ class PeerRequestsTest {
     void grantsAPreVoteBeforeItHasAConfiguration() throws Exception {
         follower.close();
         follower = RaftNode.start(
-                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network), machine, (what, cause) -> {});
+                RaftConfig.of(GROUP, FOLLOWER, List.of(), dir).withTransport(network), machine, (description, cause) -> {});
 
         assertThat(grantsPreVoteToUnknownCandidate(2, 1)).isTrue();
     }

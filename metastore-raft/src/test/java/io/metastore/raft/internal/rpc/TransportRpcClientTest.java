@@ -45,8 +45,8 @@ class TransportRpcClientTest {
 
     private static final long LEADER = 1;
     private static final long FOLLOWER = 2;
-    private static final byte[] YES = answer(true);
-    private static final byte[] NO = answer(false);
+    private static final byte[] YES = encodedResponse(true);
+    private static final byte[] NO = encodedResponse(false);
 
     private final Queue<PeerTransport.Reply> calls = new ArrayDeque<>();
 
@@ -54,7 +54,7 @@ class TransportRpcClientTest {
     private int callsWithEntries;
 
     /** The jraft callbacks that were handed to another thread. */
-    private final Queue<Runnable> handedOver = new ArrayDeque<>();
+    private final Queue<Runnable> deferredCallbacks = new ArrayDeque<>();
 
     private final List<Object> results = new ArrayList<>();
     private final PeerProgress progress = new PeerProgress();
@@ -65,7 +65,7 @@ class TransportRpcClientTest {
         timer.shutdownNow();
     }
 
-    private static byte[] answer(boolean success) {
+    private static byte[] encodedResponse(boolean success) {
         return AppendEntriesResponse.newBuilder()
                 .setTerm(1)
                 .setSuccess(success)
@@ -162,7 +162,7 @@ class TransportRpcClientTest {
 
             @Override
             public Executor executor() {
-                return handedOver::add;
+                return deferredCallbacks::add;
             }
         };
         client(ownThreads).invokeAsync(PeerIds.of(FOLLOWER).getEndpoint(), request, null, callback, 1000);
@@ -173,7 +173,7 @@ class TransportRpcClientTest {
     void aShortCallThatSucceedsWakesNoOtherThread() {
         call(true, 5).answered(YES);
         assertThat(results).hasSize(1);
-        assertThat(handedOver).isEmpty();
+        assertThat(deferredCallbacks).isEmpty();
     }
 
     @Test
@@ -184,9 +184,9 @@ class TransportRpcClientTest {
         call(true, 6).answered(YES);
         call(false, 5).answered(YES);
         assertThat(results).isEmpty();
-        assertThat(handedOver).hasSize(5);
+        assertThat(deferredCallbacks).hasSize(5);
 
-        handedOver.forEach(Runnable::run);
+        deferredCallbacks.forEach(Runnable::run);
         assertThat(results).hasSize(5);
     }
 

@@ -56,17 +56,17 @@ class SnapshotFilesTest {
     void refusesToStartIfTheSnapshotsVotersWereAltered() throws Exception {
         RaftConfig config = RaftConfig.of("snapshot", 0xabc1, List.of(0xabc1L), temp.resolve("member"))
                 .withSegmentBytes(1 << 20);
-        try (RaftNode node = RaftNode.start(config, new CounterMachine(), (what, cause) -> {})) {
+        try (RaftNode node = RaftNode.start(config, new CounterMachine(), (description, cause) -> {})) {
             node.awaitReady().get(10, TimeUnit.SECONDS);
             add(node);
             node.snapshotNow().get(10, TimeUnit.SECONDS);
         }
         Path file = newest().resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE);
-        String sound = Files.readString(file, StandardCharsets.ISO_8859_1);
-        assertThat(sound).contains("abc1");
-        Files.writeString(file, sound.replace("abc1", "abc3"), StandardCharsets.ISO_8859_1);
+        String intact = Files.readString(file, StandardCharsets.ISO_8859_1);
+        assertThat(intact).contains("abc1");
+        Files.writeString(file, intact.replace("abc1", "abc3"), StandardCharsets.ISO_8859_1);
 
-        assertThatThrownBy(() -> RaftNode.start(config, new CounterMachine(), (what, cause) -> {})
+        assertThatThrownBy(() -> RaftNode.start(config, new CounterMachine(), (description, cause) -> {})
                         .close())
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContainingAll("snapshot is damaged", file.toString());
@@ -78,7 +78,7 @@ class SnapshotFilesTest {
         Files.writeString(machine.table, "unchanging");
         RaftConfig config = RaftConfig.of("snapshot", 1, List.of(1L), temp.resolve("member"))
                 .withSegmentBytes(1 << 20);
-        try (RaftNode node = RaftNode.start(config, machine, (what, cause) -> {})) {
+        try (RaftNode node = RaftNode.start(config, machine, (description, cause) -> {})) {
             node.awaitReady().get(10, TimeUnit.SECONDS);
             add(node);
             node.snapshotNow().get(10, TimeUnit.SECONDS);

@@ -47,7 +47,7 @@ class SnapshotResumeTest {
     @ParameterizedTest
     @CsvSource({"state/1.sst, 1, 8", "state/1.sst, 2, 8", "state/MANIFEST, 1, 8", "state/MANIFEST, 2, 0"})
     void resumesTheSameSnapshotAndImmutableFilesOfALaterOne(String name, long index, int offset) throws Exception {
-        breakOff(name);
+        interruptTransfer(name);
 
         assertThat(transfer(name, index, NEVER)).hasContent(CONTENT).isEqualTo(onlyDownload());
         assertThat(offsets).startsWith(offset).doesNotHaveDuplicates();
@@ -56,7 +56,7 @@ class SnapshotResumeTest {
     @ParameterizedTest
     @ValueSource(strings = {"012X4567", "012X456789ab", "0123456789abc"})
     void downloadsACorruptLocalFileAgain(String corrupt) throws Exception {
-        breakOff(TABLE);
+        interruptTransfer(TABLE);
         Files.writeString(onlyDownload(), corrupt);
 
         assertThat(transfer(TABLE, 1, NEVER)).hasContent(CONTENT);
@@ -65,7 +65,7 @@ class SnapshotResumeTest {
 
     @Test
     void keepsNothingOfAFileThatIsCorruptAtTheLeader() throws Exception {
-        breakOff(TABLE);
+        interruptTransfer(TABLE);
         served = "0123456789aX";
 
         assertThatThrownBy(() -> transfer(TABLE, 1, NEVER)).isInstanceOf(RemoteSnapshot.DamagedException.class);
@@ -85,7 +85,7 @@ class SnapshotResumeTest {
         assertThat(installed.resolve(TABLE)).hasContent(local);
     }
 
-    private void breakOff(String name) {
+    private void interruptTransfer(String name) {
         assertThatThrownBy(() -> transfer(name, 1, 8)).isExactlyInstanceOf(RemoteSnapshot.UnavailableException.class);
         offsets.clear();
     }

@@ -33,7 +33,7 @@ class JraftLogStorageTest {
     Path dir;
 
     private final List<String> failures = new ArrayList<>();
-    private final FatalErrors fatal = new FatalErrors((what, cause) -> failures.add(what), () -> {});
+    private final FatalErrors fatal = new FatalErrors((description, cause) -> failures.add(description), () -> {});
     private SegmentedLog log;
     private JraftLogStorage storage;
 
@@ -133,7 +133,7 @@ class JraftLogStorageTest {
         storage.appendEntries(List.of(configuration(3, List.of(SELF), List.of())));
         for (int round = 0; round < 2; round++) {
             assertThat(storage.isInUse(OTHER, 2))
-                    .as("only this log may have it")
+                    .as("the change may not be replicated yet")
                     .isTrue();
             assertThat(storage.isInUse(OTHER, 3)).isFalse();
             assertThat(storage.isInUse(SELF, 3)).isTrue();
@@ -141,11 +141,11 @@ class JraftLogStorageTest {
         }
         assertThat(storage.truncatePrefix(3)).isTrue();
         assertThat(storage.isInUse(OTHER, 2))
-                .as("nobody knows who was there before")
+                .as("the previous configuration is unknown")
                 .isTrue();
         assertThat(storage.isInUse(OTHER, 3)).isFalse();
         storage.reset(10);
-        assertThat(storage.isInUse(SELF, 10)).as("a snapshot says who it is").isFalse();
+        assertThat(storage.isInUse(SELF, 10)).as("the snapshot holds the configuration").isFalse();
     }
 
     @Test

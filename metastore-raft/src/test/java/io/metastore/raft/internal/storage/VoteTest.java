@@ -23,7 +23,7 @@ class VoteTest {
     private final List<String> failures = new ArrayList<>();
 
     private VoteStorage open() {
-        FatalErrors fatal = new FatalErrors((what, cause) -> failures.add(what), () -> {});
+        FatalErrors fatal = new FatalErrors((description, cause) -> failures.add(description), () -> {});
         fatal.started();
         VoteStorage storage = new VoteStorage(dir, true, fatal);
         assertThat(storage.init(null)).isTrue();
@@ -77,7 +77,7 @@ class VoteTest {
         Files.delete(dir.resolve("vote.tmp").resolve("in the way"));
         Files.delete(dir.resolve("vote.tmp"));
         assertThat(storage.setTermAndVotedFor(9, new PeerId("other", 2380)))
-                .as("nobody knows what is on the device")
+                .as("the state on disk is unknown after a failed write")
                 .isFalse();
         assertThat(open().getTerm()).isEqualTo(7);
     }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class AppliedStateSnapshotReaderTest {
 
-    private final FatalErrors fatal = new FatalErrors((what, cause) -> {}, () -> {});
+    private final FatalErrors fatal = new FatalErrors((description, cause) -> {}, () -> {});
 
     private SnapshotReader reader() {
         CounterMachine machine = new CounterMachine();

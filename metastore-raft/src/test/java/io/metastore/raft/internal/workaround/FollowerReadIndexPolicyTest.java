@@ -44,8 +44,8 @@ class FollowerReadIndexPolicyTest {
     private long leader;
     private long follower;
     private volatile boolean heartbeatsAreLost;
-    private final AtomicInteger questions = new AtomicInteger();
-    private final Map<Long, CompletableFuture<Void>> applyGoesOn = new ConcurrentHashMap<>();
+    private final AtomicInteger readIndexRequests = new AtomicInteger();
+    private final Map<Long, CompletableFuture<Void>> resumeApply = new ConcurrentHashMap<>();
 
     private void start(int members) throws Exception {
         group = new LocalGroup(dir, members);
@@ -53,7 +53,7 @@ class FollowerReadIndexPolicyTest {
         LongStream.rangeClosed(1, members).forEach(id -> group.run(id, heldOnRequest(id)));
         group.transport = new Wiretap(group.network, call -> {
             if (call.method().equals("ReadIndex")) {
-                questions.incrementAndGet();
+                readIndexRequests.incrementAndGet();
             }
             if (!heartbeatsAreLost || !call.method().equals("AppendEntries")) {
                 call.passOn();
@@ -69,7 +69,7 @@ class FollowerReadIndexPolicyTest {
             @Override
             public void apply(List<CommittedEntry> batch) {
                 super.apply(batch);
-                applyGoesOn
+                resumeApply
                         .getOrDefault(id, CompletableFuture.completedFuture(null))
                         .join();
             }
@@ -78,7 +78,7 @@ class FollowerReadIndexPolicyTest {
 
     @AfterEach
     void close() {
-        applyGoesOn.values().forEach(held -> held.complete(null));
+        resumeApply.values().forEach(held -> held.complete(null));
         group.close();
         assertThat(group.fatal).isEmpty();
     }
@@ -125,7 +125,7 @@ class FollowerReadIndexPolicyTest {
         heartbeatsAreLost = true;
 
         assertIsRefused(follower);
-        assertThat(questions).hasPositiveValue();
+        assertThat(readIndexRequests).hasPositiveValue();
     }
 
     /** Safety depends on this, because a ReadIndex request does not carry the follower's term. */
@@ -133,17 +133,17 @@ class FollowerReadIndexPolicyTest {
     void followerThatVotedInALaterTermSendsNoReadIndexToTheOldLeader() throws Exception {
         start(3);
         long term = group.node(leader).leadership().term();
-        applyGoesOn.put(follower, new CompletableFuture<>());
+        resumeApply.put(follower, new CompletableFuture<>());
         group.awaitAgreement();
         heartbeatsAreLost = true;
 
         vote(term + 1);
 
         assertThat(group.node(follower).leadership().leaderMemberId())
-                .as("the apply thread, which is held, has not heard of it")
+                .as("the blocked apply thread has not seen the leader change")
                 .isEqualTo(leader);
         assertIsRefused(follower);
-        assertThat(questions).hasValue(0);
+        assertThat(readIndexRequests).hasValue(0);
     }
 
     private void vote(long term) throws Exception {
@@ -156,20 +156,20 @@ class FollowerReadIndexPolicyTest {
                 .setLastLogIndex(group.node(leader).lastLogIndex())
                 .setPreVote(false)
                 .build();
-        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        CompletableFuture<byte[]> responseFuture = new CompletableFuture<>();
         try (PeerTransport.Client candidate = group.network.connect(third())) {
             candidate.call(follower, "RequestVote", request.toByteArray(), 10_000, new PeerTransport.Reply() {
                 @Override
                 public void answered(byte[] body) {
-                    answer.complete(body);
+                    responseFuture.complete(body);
                 }
 
                 @Override
                 public void failed(Exception why) {
-                    answer.completeExceptionally(why);
+                    responseFuture.completeExceptionally(why);
                 }
             });
-            assertThat(RequestVoteResponse.parseFrom(answer.get()).getGranted()).isTrue();
+            assertThat(RequestVoteResponse.parseFrom(responseFuture.get()).getGranted()).isTrue();
         }
     }
 

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(20)
 class InstallSnapshotBackoffTest {
-    private static final Message TAKEN = answer(true, 0);
-    private static final Message REFUSED = answer(false, 0);
+    private static final Message TAKEN = response(true, 0);
+    private static final Message REFUSED = response(false, 0);
 
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1);
-    private int damaged;
-    private final InstallSnapshotBackoff answers = new InstallSnapshotBackoff(timer, () -> damaged++);
+    private int corruptionReports;
+    private final InstallSnapshotBackoff backoff = new InstallSnapshotBackoff(timer, () -> corruptionReports++);
     private int delivered;
 
     @AfterEach
@@ -25,7 +25,7 @@ class InstallSnapshotBackoffTest {
         timer.shutdownNow();
     }
 
-    private static Message answer(boolean success, int code) {
+    private static Message response(boolean success, int code) {
         return InstallSnapshotResponse.newBuilder()
                 .setTerm(1)
                 .setSuccess(success)
@@ -40,27 +40,27 @@ class InstallSnapshotBackoffTest {
         assertThat(InstallSnapshotBackoff.pauseMillis(5)).isEqualTo(1600);
         assertThat(InstallSnapshotBackoff.pauseMillis(1000)).isEqualTo(12_800);
 
-        answers.answered(2, REFUSED, () -> delivered++);
+        backoff.answered(2, REFUSED, () -> delivered++);
         assertThat(delivered).isEqualTo(1);
-        answers.answered(2, REFUSED, () -> {});
-        assertThat(timer.getQueue()).as("one is held back").hasSize(1);
-        answers.answered(2, TAKEN, () -> delivered++);
-        answers.answered(2, REFUSED, () -> delivered++);
-        assertThat(delivered).as("it begins anew after a success").isEqualTo(3);
+        backoff.answered(2, REFUSED, () -> {});
+        assertThat(timer.getQueue()).as("one response is delayed").hasSize(1);
+        backoff.answered(2, TAKEN, () -> delivered++);
+        backoff.answered(2, REFUSED, () -> delivered++);
+        assertThat(delivered).as("a success resets the backoff").isEqualTo(3);
     }
 
     @Test
     void missingResponseCausesNoBackoff() {
         for (int i = 0; i < 10; i++) {
-            answers.answered(2, null, () -> delivered++);
+            backoff.answered(2, null, () -> delivered++);
         }
         assertThat(delivered).isEqualTo(10);
-        assertThat(damaged).isZero();
+        assertThat(corruptionReports).isZero();
     }
 
     @Test
     void reportsACorruptSnapshot() {
-        answers.answered(2, answer(false, InstallSnapshotBackoff.CORRUPT.getNumber()), () -> {});
-        assertThat(damaged).isEqualTo(1);
+        backoff.answered(2, response(false, InstallSnapshotBackoff.CORRUPT.getNumber()), () -> {});
+        assertThat(corruptionReports).isEqualTo(1);
     }
 }

@@ -66,8 +66,8 @@ class JraftGlobalsTest {
         }
 
         assertThat(warnings).isNotEmpty().noneMatch(filter::isLoggable);
-        String aboutTheHost = warnings.get(0).getMessage().replace("com.alipay", "org.example");
-        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, aboutTheHost)))
+        String applicationWarning = warnings.get(0).getMessage().replace("com.alipay", "org.example");
+        assertThat(filter.isLoggable(new LogRecord(Level.WARNING, applicationWarning)))
                 .isTrue();
     }
 

@@ -136,8 +136,8 @@ final class CacheShard {
                     && !HeadRecord.isNumbersOnly(records.chunk(position), records.payloadAt(position))) {
                 return;
             }
-            boolean goesOn = region != null && stored.length <= MAX_WRITTEN_BYTES;
-            if (!goesOn && !isLetIn(key, hash, stored.length)) {
+            boolean canSpill = region != null && stored.length <= MAX_WRITTEN_BYTES;
+            if (!canSpill && !isAdmitted(key, hash, stored.length)) {
                 return;
             }
             if (position != KeyedBytes.NONE) {
@@ -305,15 +305,15 @@ final class CacheShard {
      * A full cache admits a key only on its second miss. Otherwise reads spread over a large
      * keyspace would thrash it.
      */
-    private boolean isLetIn(byte[] key, int hash, int payloadLength) {
+    private boolean isAdmitted(byte[] key, int hash, int payloadLength) {
         return !records.isFullFor(key.length, payloadLength) || isMissedAgain(hash);
     }
 
     private boolean isMissedAgain(int hash) {
         int slot = hash & (MISSED - 1);
-        boolean lately = missed[slot] == hash;
+        boolean missedRecently = missed[slot] == hash;
         missed[slot] = hash;
-        return lately;
+        return missedRecently;
     }
 
     private static int stripe(int hash) {

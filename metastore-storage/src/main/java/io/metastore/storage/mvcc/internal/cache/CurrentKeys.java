@@ -31,7 +31,7 @@ public final class CurrentKeys {
     private final byte[] scratch = new byte[HeadRecord.MAX_NUMBERS_BYTES];
     // The writer's last lookup since its last write (null if none), and the result. Meanwhile
     // compaction can only remove tombstones, which by then are equivalent to no record.
-    private @Nullable Key lookedFor;
+    private @Nullable Key lastLookupKey;
     private @Nullable KeyVersion found;
 
     /**
@@ -88,10 +88,10 @@ public final class CurrentKeys {
      * lookup.
      */
     public @Nullable KeyVersion newestForWriter(Key key) {
-        Key last = lookedFor;
+        Key last = lastLookupKey;
         if (last == null || !last.equals(key)) {
             found = newestMetadata(key);
-            lookedFor = key;
+            lastLookupKey = key;
         }
         return found;
     }
@@ -138,13 +138,13 @@ public final class CurrentKeys {
 
     /** Apply thread, when the engine holds the new version. */
     public void written(KeyVersion head) {
-        lookedFor = null;
+        lastLookupKey = null;
         cache.written(head);
     }
 
     /** Like {@link #written} for a large batch, whose versions would evict everything else from the cache. */
     public void staged(KeyVersion head) {
-        lookedFor = null;
+        lastLookupKey = null;
         cache.invalidate(head.key());
     }
 
@@ -152,7 +152,7 @@ public final class CurrentKeys {
      * Apply thread, after a snapshot restore.
      */
     public void clearCache() {
-        lookedFor = null;
+        lastLookupKey = null;
         cache.clear();
     }
 

@@ -55,7 +55,7 @@ final class KeyedBytes {
     private static final int STATE = 11;
     static final int HEADER_BYTES = 12;
 
-    private static final byte GONE = 0;
+    private static final byte REMOVED = 0;
     /**
      * An identical copy is stored elsewhere.
      */
@@ -197,7 +197,7 @@ final class KeyedBytes {
         byte[] chunk = chunk(position);
         int at = offset(position);
         free(slotOf(intAt(chunk, at + HASH), position));
-        chunk[at + STATE] = GONE;
+        chunk[at + STATE] = REMOVED;
         records--;
     }
 
@@ -281,7 +281,7 @@ final class KeyedBytes {
         int kept = 0;
         for (int at = 0; at < end; ) {
             int size = sizeAt(chunk, at);
-            if (chunk[at + STATE] != GONE) {
+            if (chunk[at + STATE] != REMOVED) {
                 int hash = intAt(chunk, at + HASH);
                 int slot = slotOf(hash, position(current, at));
                 if (chunk[at + TOUCHED] != 0 && kept + size <= chunkBytes / 2) {

@@ -37,7 +37,7 @@ final class SpillFile implements AutoCloseable {
     private final AtomicLong corruptReads = new AtomicLong();
     // Rises by POINTS per slow read and falls by one per fast read. Updates are racy, so a few may be lost.
     private volatile int slowness;
-    private volatile boolean givenUp;
+    private volatile boolean disabled;
 
     SpillFile(FileChannel channel, long capacity) {
         this.channel = channel;
@@ -85,7 +85,7 @@ final class SpillFile implements AutoCloseable {
      * -1 if the file is disabled.
      */
     int read(byte[] target, int from, int to, long position) {
-        if (givenUp) {
+        if (disabled) {
             return -1;
         }
         try {
@@ -95,17 +95,17 @@ final class SpillFile implements AutoCloseable {
             while (read > 0 && buffer.hasRemaining()) {
                 read = channel.read(buffer, position + buffer.position() - from);
             }
-            judge(System.nanoTime() - begin);
+            recordReadLatency(System.nanoTime() - begin);
             return buffer.position() - from;
         } catch (IOException failure) {
-            giveUp(failure);
+            disable(failure);
             return -1;
         }
     }
 
     /** Returns whether the write succeeded. */
     boolean write(byte[] source, int length, long position) {
-        if (givenUp) {
+        if (disabled) {
             return false;
         }
         try {
@@ -115,7 +115,7 @@ final class SpillFile implements AutoCloseable {
             }
             return true;
         } catch (IOException failure) {
-            giveUp(failure);
+            disable(failure);
             return false;
         }
     }
@@ -123,7 +123,7 @@ final class SpillFile implements AutoCloseable {
     /** Logs the 1st, 2nd, 4th, 8th, ... failed checksum, so that a bad disk cannot flood the log. */
     void reportCorruption(long position) {
         long count = corruptReads.incrementAndGet();
-        if (!givenUp && Long.bitCount(count) == 1) {
+        if (!disabled && Long.bitCount(count) == 1) {
             log.warn(
                     "corrupt record in the cache spill file, treated as a cache miss offset={} total={}",
                     position,
@@ -137,7 +137,7 @@ final class SpillFile implements AutoCloseable {
 
     @Override
     public void close() {
-        givenUp = true;
+        disabled = true;
         try {
             channel.close();
         } catch (IOException failure) {
@@ -145,7 +145,7 @@ final class SpillFile implements AutoCloseable {
         }
     }
 
-    private void judge(long nanos) {
+    private void recordReadLatency(long nanos) {
         int points = slowness;
         if (nanos > SLOW_NANOS) {
             slowness = Math.min(points + POINTS, MAX_POINTS);
@@ -154,9 +154,9 @@ final class SpillFile implements AutoCloseable {
         }
     }
 
-    private void giveUp(IOException failure) {
-        if (!givenUp) {
-            givenUp = true;
+    private void disable(IOException failure) {
+        if (!disabled) {
+            disabled = true;
             log.warn("the cache spill file is disabled: reads of rarely used keys get slower", failure);
         }
     }

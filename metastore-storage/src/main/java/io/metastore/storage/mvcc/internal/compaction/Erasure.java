@@ -124,7 +124,7 @@ public final class Erasure {
             erased++;
             Key key = cursor.change().key();
             int stamp = store.cache().stamp(key);
-            if (isStill(key, record)) {
+            if (isStillNewest(key, record)) {
                 deadKeys.add(key);
                 tombstones.add(record);
                 stamps.add(stamp);
@@ -136,13 +136,13 @@ public final class Erasure {
     private void eraseDeadKeys() {
         for (int i = 0; i < deadKeys.size(); i++) {
             Key key = deadKeys.get(i);
-            if (store.cache().stamp(key) == stamps.get(i) || isStill(key, tombstones.get(i))) {
+            if (store.cache().stamp(key) == stamps.get(i) || isStillNewest(key, tombstones.get(i))) {
                 batch.delete(Bucket.KV, key.bytes());
             }
         }
     }
 
-    private boolean isStill(Key key, RecordHeader tombstone) {
+    private boolean isStillNewest(Key key, RecordHeader tombstone) {
         byte[] stored = store.engine().get(Bucket.KV, key.bytes());
         if (stored == null) {
             return false;

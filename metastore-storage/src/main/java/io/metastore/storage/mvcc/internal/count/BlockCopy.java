@@ -79,7 +79,7 @@ public final class BlockCopy {
     /**
      * Undoes a change made after the revision, if its key is in a block from {@code first} on.
      */
-    void takeBack(LiveDelta delta, int first) {
+    void undo(LiveDelta delta, int first) {
         if (afterLast != null && delta.key().compareTo(afterLast) >= 0) {
             return;
         }

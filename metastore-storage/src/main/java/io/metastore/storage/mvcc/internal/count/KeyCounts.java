@@ -222,7 +222,7 @@ public final class KeyCounts {
         int first = copy.size();
         Key next = blocks.copyChunk(from, copy);
         copy.endsAt(next);
-        recent.forEachAfter(copy.revision(), delta -> copy.takeBack(delta, first));
+        recent.forEachAfter(copy.revision(), delta -> copy.undo(delta, first));
         return next;
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VersionIndex {
     /** Links followed before the key is also searched forwards from the revision. */
-    private static final int MANY_STEPS = 32;
+    private static final int STEPS_BEFORE_FORWARD_SEARCH = 32;
     /** A point lookup costs about as much as this many cursor steps. */
     private static final int RECORDS_PER_STEP = 4;
 
@@ -95,7 +95,7 @@ public final class VersionIndex {
         RecordHeader change = later;
         for (int steps = 1; change.supersededMain() > revision; steps++) {
             RecordHeader first =
-                    steps >= MANY_STEPS && Integer.bitCount(steps) == 1 ? forward.next(RECORDS_PER_STEP * steps) : null;
+                    steps >= STEPS_BEFORE_FORWARD_SEARCH && Integer.bitCount(steps) == 1 ? forward.next(RECORDS_PER_STEP * steps) : null;
             Revision next = first == null ? change.superseded() : first.revision();
             KeyVersion version =
                     next.compareTo(change.revision()) < 0 ? history.read(key, next.main(), next.sub()) : null;

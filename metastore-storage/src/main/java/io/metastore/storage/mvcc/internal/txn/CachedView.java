@@ -40,7 +40,7 @@ public record CachedView(
         long maxBytes = Math.min(MAX_RANGE_BYTES, txn.config().maxReadBytes());
         try {
             return new RangeReader(query, new CachedView(txn, revision, null), 0, maxBytes).read(current);
-        } catch (WouldBlockException | ResponseTooLargeException notHere) {
+        } catch (WouldBlockException | ResponseTooLargeException needsSlowPath) {
             return null;
         }
     }

@@ -8,7 +8,7 @@ import java.util.Random;
 import java.util.concurrent.Executor;
 
 /** Simulates threads: each executor queues its tasks in order, and the test chooses which executor runs next. */
-final class Turns {
+final class ManualScheduler {
     private final List<Queue<Runnable>> queues = new ArrayList<>();
 
     Executor executor() {
@@ -33,7 +33,7 @@ final class Turns {
         int turns = 0;
         while (runOne(inOrder)) {
             if (++turns > 1_000_000) {
-                throw new AssertionError("never comes to rest");
+                throw new AssertionError("the executors never become idle");
             }
         }
     }

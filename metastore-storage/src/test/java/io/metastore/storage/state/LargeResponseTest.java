@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests writes whose responses fit one member's memory limit but not another's. */
 @Timeout(30)
-class LargeAnswerTest {
+class LargeResponseTest {
     private static final int KEYS = 12;
     private static final MvccConfig SMALL = new MvccConfig(1 << 20, 1 << 20, 10_000, 100, Duration.ZERO, 100, 4096);
 

@@ -100,7 +100,7 @@ class AbuseIT {
     private Path privateKey;
     private long idleSockets;
     private final List<Socket> sockets = new ArrayList<>();
-    private final List<ManagedChannel> watching = new ArrayList<>();
+    private final List<ManagedChannel> watchChannels = new ArrayList<>();
     /** The well-behaved client's credentials, set once it has logged in. */
     private final Metadata credentials = new Metadata();
 
@@ -123,14 +123,14 @@ class AbuseIT {
                 .withFlags("--cert-file=" + server.certificate(), "--key-file=" + privateKey)
                 .withFlags("--auth-token=" + tokenOptions());
         cluster = new ProcessCluster(program, directory, 3);
-        cluster.members().forEach(ProcessMember::securedToo);
+        cluster.members().forEach(ProcessMember::withTlsAndPlaintext);
         cluster.start();
-        member = cluster.members().stream().filter(AbuseIT::leads).findAny().orElseThrow();
+        member = cluster.members().stream().filter(AbuseIT::isLeader).findAny().orElseThrow();
         channel = member.channel();
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         release();
         if (channel != null) {
             channel.shutdownNow();
@@ -143,24 +143,24 @@ class AbuseIT {
         long term = statusAsRoot().getRaftTerm();
         idleSockets = openSockets();
 
-        meanwhile(0, "nothing", none -> {});
+        assertServesDuring(0, "baseline", none -> {});
         connections();
         http();
         frames();
         requests();
         logins();
-        meanwhile(0, "nothing any more", none -> {});
+        assertServesDuring(0, "final baseline", none -> {});
 
         assertThat(statusAsRoot().getRaftTerm())
-                .as("term: nobody else was elected")
+                .as("Raft term")
                 .isEqualTo(term);
-        assertSecretsAreKept();
+        assertNoSecretsLeaked();
     }
 
     private void connections() throws Exception {
-        meanwhile(affordable(10_000), "connections that say nothing", times -> open(times, ""));
+        assertServesDuring(capByDescriptorLimit(10_000), "idle connections", times -> open(times, ""));
         byte[] hello = HostileBytes.clientHello();
-        meanwhile(1_000, "handshakes that are not finished", times -> {
+        assertServesDuring(1_000, "unfinished TLS handshakes", times -> {
             // The member closes each connection after 10 s, so reopen them repeatedly for a minute.
             for (int round = 0; round < (FULL ? 6 : 1); round++) {
                 release();
@@ -171,17 +171,17 @@ class AbuseIT {
     }
 
     private void http() throws Exception {
-        meanwhile(500, "requests that do not come to their end", times -> {
+        assertServesDuring(500, "unfinished HTTP requests", times -> {
             open(times, "GET /health HTTP/1.1\r\nX-Slow: ");
             awaitTimeouts();
         });
-        meanwhile(
+        assertServesDuring(
                 50, "MB of headers", times -> open(times, "GET /health HTTP/1.1\r\nX-Long: " + "x".repeat(1_000_000)));
         String unfinished = "POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 9000000\r\n\r\n{\"key\":\""
                 + "A".repeat(8_000_000);
-        meanwhile(100, "puts over HTTP that stop after 8 MB", times -> open(times, unfinished));
+        assertServesDuring(100, "puts over HTTP that stop after 8 MB", times -> open(times, unfinished));
         byte[] frame = HostileBytes.unfinishedWebSocketFrame();
-        meanwhile(200, "frames of WebSockets that stop after 8 MB", times -> {
+        assertServesDuring(200, "WebSocket frames that stop after 8 MB", times -> {
             for (int i = 0; i < times; i++) {
                 Socket socket = send(HostileBytes.webSocketUpgrade());
                 assertThat(socket.getInputStream().readNBytes(12))
@@ -190,23 +190,23 @@ class AbuseIT {
                 send(socket, frame);
             }
         });
-        meanwhile(5_000, "answers of 700 KB that are not read", times -> {
+        assertServesDuring(5_000, "unread responses of 700 KB", times -> {
             kv().put(put("abc", 525_000)).get();
             open(times / 100, range("{\"key\":\"YWJj\"}").repeat(100));
         });
-        meanwhile(900, "requests of malformed JSON", times -> {
+        assertServesDuring(900, "requests of malformed JSON", times -> {
             for (String json : List.of("{\"key\":", "{\"key\":\"*\"}", "[".repeat(100_000))) {
                 open(times / 3, range(json));
             }
-            assertAllAreAnswered("400");
+            assertAllResponsesHaveStatus("400");
         });
-        meanwhile(300, "requests with unknown fields", times -> {
+        assertServesDuring(300, "requests with unknown fields", times -> {
             open(times, range("{\"key\":\"YQ==\"" + ",\"unknown\":[{}]".repeat(1_000) + "}"));
-            assertAllAreAnswered("200");
+            assertAllResponsesHaveStatus("200");
         });
     }
 
-    private void assertAllAreAnswered(String status) throws IOException {
+    private void assertAllResponsesHaveStatus(String status) throws IOException {
         for (Socket socket : sockets) {
             assertThat(socket.getInputStream().readNBytes(12))
                     .asString(US_ASCII)
@@ -215,35 +215,35 @@ class AbuseIT {
     }
 
     private void frames() throws Exception {
-        meanwhile(
+        assertServesDuring(
                 1_000, "puts over gRPC that stop after 5 MB", times -> send(times / 2, HostileBytes.unfinishedPuts(2)));
-        meanwhile(100_000, "pings", times -> awaitClosed(send(HostileBytes.pings(times))));
-        meanwhile(50, "MB of headers over HTTP/2", times -> {
+        assertServesDuring(100_000, "pings", times -> awaitClosed(send(HostileBytes.pings(times))));
+        assertServesDuring(50, "MB of headers over HTTP/2", times -> {
             for (int i = 0; i < times; i++) {
                 awaitClosed(send(HostileBytes.continuations(1_000)));
             }
         });
-        meanwhile(1_000_000, "open calls on one connection", times -> send(HostileBytes.openCalls(times)));
+        assertServesDuring(1_000_000, "open calls on one connection", times -> send(HostileBytes.openCalls(times)));
         // Use five connections, because the member closes one that has more than 20,000 resets.
-        meanwhile(100_000, "calls that are reset", times -> send(5, HostileBytes.resets(times / 5)));
-        meanwhile(
+        assertServesDuring(100_000, "calls that are reset", times -> send(5, HostileBytes.resets(times / 5)));
+        assertServesDuring(
                 0,
                 "25,000 resets on one connection, which is closed",
                 none -> awaitClosed(send(HostileBytes.resets(25_000))));
     }
 
     private void requests() throws Exception {
-        meanwhile(
+        assertServesDuring(
                 50,
-                "requests that grow to 16 MiB when unpacked",
+                "requests that grow to 16 MiB when decompressed",
                 times -> calls(times, Code.RESOURCE_EXHAUSTED, this::bomb));
-        meanwhile(200, "values of 1.5 MB", times -> calls(times, Code.OK, this::largePut));
-        meanwhile(200, "transactions of 128 ranges", times -> {
+        assertServesDuring(200, "values of 1.5 MB", times -> calls(times, Code.OK, this::largePut));
+        assertServesDuring(200, "transactions of 128 ranges", times -> {
             fill();
             calls(times, Code.OK, this::ranges);
         });
-        meanwhile(50_000, "watches of the key that the other client puts", this::watch);
-        meanwhile(200, "MB for a watcher that never reads", times -> {
+        assertServesDuring(50_000, "watches of the key that the other client puts", this::watch);
+        assertServesDuring(200, "MB for a watcher that never reads", times -> {
             watchWithoutReading("unread");
             calls(times, Code.OK, () -> kv().put(put("unread", 1_000_000)));
         });
@@ -263,7 +263,7 @@ class AbuseIT {
         credentials.put(TOKEN, auth.authenticate(login(PASSWORD)).getToken());
 
         // Each password check takes tens of milliseconds of CPU time.
-        meanwhile(200, "wrong passwords at once", times -> {
+        assertServesDuring(200, "wrong passwords at once", times -> {
             List<ListenableFuture<?>> logins = new ArrayList<>();
             for (int i = 0; i < times; i++) {
                 logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
@@ -272,12 +272,12 @@ class AbuseIT {
             assertThat(codesOf(logins)).contains(Code.INVALID_ARGUMENT).isSubsetOf(Code.INVALID_ARGUMENT, Code.UNKNOWN);
         });
         String forged = credentials.get(TOKEN).replaceFirst("[^.]{20}$", "A".repeat(20));
-        meanwhile(10_000, "forged tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(forged)));
+        assertServesDuring(10_000, "forged tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(forged)));
 
         String fresh = tokenOfRoot(Instant.now());
         calls(1, Code.OK, () -> putWith(fresh));
         String expired = tokenOfRoot(Instant.now().minus(Duration.ofHours(1)));
-        meanwhile(10_000, "expired tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(expired)));
+        assertServesDuring(10_000, "expired tokens", times -> calls(times, Code.UNAUTHENTICATED, () -> putWith(expired)));
     }
 
     private String tokenOptions() {
@@ -292,9 +292,9 @@ class AbuseIT {
     }
 
     private ListenableFuture<?> putWith(String token) {
-        Metadata shown = new Metadata();
-        shown.put(TOKEN, token);
-        return kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(shown))
+        Metadata headers = new Metadata();
+        headers.put(TOKEN, token);
+        return kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .put(put("by-token", 1));
     }
 
@@ -305,10 +305,10 @@ class AbuseIT {
                 .build();
     }
 
-    /** @param inFull the number of repetitions in a full run; 0 if the abuse has no count */
-    private void meanwhile(int inFull, String what, Abuse abuse) throws Exception {
-        int times = FULL ? inFull : inFull / 10;
-        String name = times == 0 ? what : String.format(Locale.ROOT, "%,d %s", times, what);
+    /** @param fullCount the number of repetitions in a full run; 0 if the abuse has no count */
+    private void assertServesDuring(int fullCount, String description, Abuse abuse) throws Exception {
+        int times = FULL ? fullCount : fullCount / 10;
+        String name = times == 0 ? description : String.format(Locale.ROOT, "%,d %s", times, description);
         Probe probe = new Probe(member.channel(), credentials);
         try (probe) {
             abuse.run(times);
@@ -317,10 +317,10 @@ class AbuseIT {
         long resident = residentBytes();
         long released = System.nanoTime();
         release();
-        Eventually.await(RECOVERY, () -> "all is as before after " + name, this::isBackToNormal);
+        Eventually.await(RECOVERY, () -> "the member recovers from " + name, this::isBackToNormal);
         long recovery = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - released);
 
-        System.out.printf("%-55s %s, %d MiB, as before after %d ms%n", name, probe, resident >> 20, recovery);
+        System.out.printf("%-55s %s, %d MiB, recovered in %d ms%n", name, probe, resident >> 20, recovery);
         assertThat(member.log()).as(name).doesNotContain("MemoryError");
         assertThat(resident).as(name).isLessThan(MAX_RESIDENT_BYTES);
         assertThat(probe.failures()).as(name).isEmpty();
@@ -341,7 +341,7 @@ class AbuseIT {
     }
 
     /** Closing a member additionally scans for secrets that have a recognizable format. */
-    private void assertSecretsAreKept() throws IOException {
+    private void assertNoSecretsLeaked() throws IOException {
         cluster.close();
         String token = credentials.get(TOKEN);
         List<String> secrets = List.of(
@@ -353,18 +353,18 @@ class AbuseIT {
             assertThat(each.log()).doesNotContain(secrets).doesNotContain(Probe.VALUE);
             assertThat(Leaks.inFiles(each.dataDir(), secrets)).isEmpty();
             assertThat(Leaks.inFiles(each.dataDir(), List.of(Probe.VALUE)))
-                    .as("what files hold is found")
+                    .as("the scan finds a stored value")
                     .isNotEmpty();
         }
     }
 
-    private static boolean leads(ProcessMember candidate) {
-        ManagedChannel own = candidate.channel();
+    private static boolean isLeader(ProcessMember candidate) {
+        ManagedChannel dedicated = candidate.channel();
         try {
-            StatusResponse status = status(own);
+            StatusResponse status = status(dedicated);
             return status.getLeader() == status.getHeader().getMemberId();
         } finally {
-            own.shutdownNow();
+            dedicated.shutdownNow();
         }
     }
 
@@ -381,8 +381,8 @@ class AbuseIT {
     private long openSockets() {
         try (Stream<Path> descriptors = Files.list(Path.of("/proc", Long.toString(member.pid()), "fd"))) {
             return descriptors.filter(AbuseIT::isSocket).count();
-        } catch (IOException ended) {
-            throw new UncheckedIOException(ended);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 
@@ -406,7 +406,7 @@ class AbuseIT {
     // ---- connections
 
     /** Caps the count by the file descriptor limit. The member has the same limit and gives clients just over half. */
-    private static int affordable(int connections) {
+    private static int capByDescriptorLimit(int connections) {
         if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system)) {
             return connections;
         }
@@ -478,8 +478,8 @@ class AbuseIT {
             }
         }
         sockets.clear();
-        watching.forEach(ManagedChannel::shutdownNow);
-        watching.clear();
+        watchChannels.forEach(ManagedChannel::shutdownNow);
+        watchChannels.clear();
     }
 
     // ---- calls
@@ -547,9 +547,9 @@ class AbuseIT {
                 .build();
         AtomicInteger created = new AtomicInteger();
         for (int stream = 0; stream < 5; stream++) {
-            ManagedChannel own = member.channel();
-            watching.add(own);
-            StreamObserver<WatchRequest> requests = WatchGrpc.newStub(own).watch(new StreamObserver<>() {
+            ManagedChannel dedicated = member.channel();
+            watchChannels.add(dedicated);
+            StreamObserver<WatchRequest> requests = WatchGrpc.newStub(dedicated).watch(new StreamObserver<>() {
                 @Override
                 public void onNext(WatchResponse response) {
                     if (response.getCreated()) {
@@ -558,7 +558,7 @@ class AbuseIT {
                 }
 
                 @Override
-                public void onError(Throwable ended) {}
+                public void onError(Throwable failure) {}
 
                 @Override
                 public void onCompleted() {}
@@ -576,10 +576,10 @@ class AbuseIT {
 
     /** Creates a watch and reads only its create response. */
     private void watchWithoutReading(String key) throws Exception {
-        ManagedChannel own = member.channel();
-        watching.add(own);
+        ManagedChannel dedicated = member.channel();
+        watchChannels.add(dedicated);
         CompletableFuture<WatchResponse> created = new CompletableFuture<>();
-        ClientCall<WatchRequest, WatchResponse> call = own.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        ClientCall<WatchRequest, WatchResponse> call = dedicated.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

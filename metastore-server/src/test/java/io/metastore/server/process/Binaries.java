@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 public final class Binaries {
     /** The name of the packaged server as a {@link Program}. */
-    static final String OURS = "metastore";
+    static final String METASTORE = "metastore";
 
     /** The environment variable that passes JVM options to the launcher. */
     private static final String JAVA_OPTIONS = "METASTORE_JAVA_OPTS";
@@ -29,7 +29,7 @@ public final class Binaries {
     public static Program etcd() {
         Path binary = etcdTool("etcd");
         String version = firstLine(binary, "--version").replace("etcd Version: ", "");
-        need(
+        require(
                 version.startsWith("3.7."),
                 "%s is etcd %s, and the comparison is with 3.7: `.ci/install-etcd` builds one"
                         .formatted(binary, version));
@@ -60,11 +60,11 @@ public final class Binaries {
     public static Program metastore() {
         Path launcher = Path.of(setting("METASTORE_HOME").orElse("target/metastore"), "bin", "etcd")
                 .toAbsolutePath();
-        need(
+        require(
                 Files.isExecutable(launcher),
                 "no packaged server: %s is missing (`mvn -DskipTests package`, or set METASTORE_HOME)"
                         .formatted(launcher));
-        Program server = Program.of(OURS, launcher).withEnvironment("METASTORE_AUTO_TRAIN", "0");
+        Program server = Program.of(METASTORE, launcher).withEnvironment("METASTORE_AUTO_TRAIN", "0");
         return setting(JAVA_OPTIONS)
                 .map(options -> server.withEnvironment(JAVA_OPTIONS, options))
                 .orElse(server);
@@ -91,18 +91,18 @@ public final class Binaries {
     }
 
     /** Skips the test with this reason if the program is missing, or fails it if skipping is not allowed. */
-    private static void need(boolean available, String reason) {
-        need(available, reason, "METASTORE_REQUIRE_BINARIES");
+    private static void require(boolean available, String reason) {
+        require(available, reason, "METASTORE_REQUIRE_BINARIES");
     }
 
     /**
      * Skips the test if a fault's prerequisite (root, loop devices) is missing; fails with METASTORE_REQUIRE_FAULTS=1.
      */
     static void needForFault(boolean available, String reason) {
-        need(available, reason, "METASTORE_REQUIRE_FAULTS");
+        require(available, reason, "METASTORE_REQUIRE_FAULTS");
     }
 
-    private static void need(boolean available, String reason, String requiredBy) {
+    private static void require(boolean available, String reason, String requiredBy) {
         if (available) {
             return;
         }
@@ -115,11 +115,11 @@ public final class Binaries {
 
     private static Path etcdTool(String name) {
         Optional<String> directory = setting("METASTORE_ETCD_BIN");
-        need(
+        require(
                 directory.isPresent(),
                 "no real %s: set METASTORE_ETCD_BIN to a directory filled by `.ci/install-etcd`".formatted(name));
         Path binary = Path.of(directory.get(), name).toAbsolutePath();
-        need(Files.isExecutable(binary), "no real %s: %s is missing".formatted(name, binary));
+        require(Files.isExecutable(binary), "no real %s: %s is missing".formatted(name, binary));
         return binary;
     }
 

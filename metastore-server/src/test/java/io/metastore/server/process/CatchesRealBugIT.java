@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CatchesRealBugIT {
 
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
-    private static final Duration BOUND = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     Path directory;
@@ -74,7 +74,7 @@ class CatchesRealBugIT {
                             .setKey(KEY)
                             .setStartRevision(3)
                             .build());
-            Eventually.await(BOUND, () -> "the put after the delete is told", () -> watch.responses().stream()
+            Eventually.await(TIMEOUT, () -> "the watch receives the put after the delete", () -> watch.responses().stream()
                     .anyMatch(response -> response.getEventsList().stream().anyMatch(event -> revisionOf(event) == 4)));
             watch.close();
             channel.shutdownNow();

@@ -51,12 +51,12 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterIT {
 
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** Allows for split votes, each of which costs one or two election timeouts. */
-    private static final Duration OUTAGE_BOUND = Duration.ofSeconds(15);
+    private static final Duration OUTAGE_TIMEOUT = Duration.ofSeconds(15);
 
     /** Allows for a few hundred sequential puts, each fsynced twice, on a busy build machine. */
-    private static final Duration SNAPSHOTS_BOUND = Duration.ofSeconds(120);
+    private static final Duration SNAPSHOTS_TIMEOUT = Duration.ofSeconds(120);
 
     private static final int SNAPSHOT_COUNT = 100;
 
@@ -103,24 +103,24 @@ class ClusterIT {
     @Test
     void anAcknowledgedWriteSurvivesTheLossOfTheLeader() throws Exception {
         ProcessMember leader = awaitLeader();
-        List<ProcessMember> others = new ArrayList<>(cluster.members());
-        others.remove(leader);
+        List<ProcessMember> followers = new ArrayList<>(cluster.members());
+        followers.remove(leader);
         Set<String> acknowledged = ConcurrentHashMap.newKeySet();
-        AtomicBoolean over = new AtomicBoolean();
+        AtomicBoolean stopped = new AtomicBoolean();
         List<Thread> writers = new ArrayList<>();
         for (ProcessMember member : cluster.members()) {
-            Thread writer = new Thread(() -> write(member, acknowledged, over));
+            Thread writer = new Thread(() -> write(member, acknowledged, stopped));
             writer.start();
             writers.add(writer);
         }
-        Eventually.await(BOUND, () -> "writes", () -> acknowledged.size() > 200);
+        Eventually.await(TIMEOUT, () -> "writes", () -> acknowledged.size() > 200);
 
         leader.kill();
 
-        for (ProcessMember member : others) {
-            Eventually.answer(OUTAGE_BOUND, () -> put(member, "after-" + member.endpoint(), 1));
+        for (ProcessMember member : followers) {
+            Eventually.answer(OUTAGE_TIMEOUT, () -> put(member, "after-" + member.endpoint(), 1));
         }
-        over.set(true);
+        stopped.set(true);
         for (Thread writer : writers) {
             writer.join();
         }
@@ -134,15 +134,15 @@ class ClusterIT {
     @Test
     void memberThatNeedsTruncatedEntriesGetsASnapshot() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember behind = otherThan(leader);
-        behind.kill();
-        outgrowTheLog(leader, "k");
-        int logged = behind.log().length();
+        ProcessMember lagging = otherThan(leader);
+        lagging.kill();
+        writeUntilLogIsTruncated(leader, "k");
+        int logged = lagging.log().length();
 
-        behind.start();
+        lagging.start();
 
         awaitEqualHashes();
-        assertThat(behind.log().substring(logged)).contains("snapshot loaded");
+        assertThat(lagging.log().substring(logged)).contains("snapshot loaded");
     }
 
     /** After a kill, the state on disk is older than the member's earlier responses and the current permissions. */
@@ -150,43 +150,43 @@ class ClusterIT {
     @Order(Integer.MAX_VALUE) // makes snapshots large, and the test below detects its steps by size
     void restartedMemberServesNothingUntilCaughtUp() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember behind = otherThan(leader);
-        behind.kill();
-        leaveFarBehind(leader);
+        ProcessMember lagging = otherThan(leader);
+        lagging.kill();
+        writeLargeBacklog(leader);
         long committed = header(leader).getRevision();
 
-        behind.start();
+        lagging.start();
 
-        Channels.of(behind).resetConnectBackoff();
-        RangeRequest asItIs = RangeRequest.newBuilder()
+        Channels.of(lagging).resetConnectBackoff();
+        RangeRequest serializableRead = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("k"))
                 .setSerializable(true)
                 .build();
-        assertThat(kv(behind).range(asItIs).getHeader().getRevision()).isEqualTo(committed);
+        assertThat(kv(lagging).range(serializableRead).getHeader().getRevision()).isEqualTo(committed);
     }
 
     @Test
     void memberSurvivesKillAtEachStepOfReceivingSnapshot() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember behind = otherThan(leader);
-        behind.kill();
-        leaveFarBehind(leader);
-        Path snapshots = behind.dataDir().resolve("member/raft/snapshot");
+        ProcessMember lagging = otherThan(leader);
+        lagging.kill();
+        writeLargeBacklog(leader);
+        Path snapshots = lagging.dataDir().resolve("member/raft/snapshot");
         Path fetched = snapshots.resolveSibling("download");
-        Eventually.Condition whole = () -> !Files.exists(snapshots.resolve("temp")) && bytesIn(snapshots) >= 8 << 20;
+        Eventually.Condition downloaded = () -> !Files.exists(snapshots.resolve("temp")) && bytesIn(snapshots) >= 8 << 20;
 
         // On a busy machine, the download may complete before the test sees an intermediate step.
-        killWhen(behind, "a part has come", () -> whole.met() || bytesIn(fetched) > 0);
-        killWhen(behind, "half has come", () -> whole.met() || bytesIn(fetched) > 4 << 20);
-        killWhen(behind, "all has come", whole);
-        behind.start().kill();
-        behind.start();
+        killWhen(lagging, "the snapshot download has started", () -> downloaded.met() || bytesIn(fetched) > 0);
+        killWhen(lagging, "half of the snapshot is downloaded", () -> downloaded.met() || bytesIn(fetched) > 4 << 20);
+        killWhen(lagging, "the snapshot is downloaded", downloaded);
+        lagging.start().kill();
+        lagging.start();
 
         awaitEqualHashes();
     }
 
     /** Writes enough that a stopped member needs a snapshot whose transfer takes at least two seconds. */
-    private static void leaveFarBehind(ProcessMember leader) {
+    private static void writeLargeBacklog(ProcessMember leader) {
         byte[] value = new byte[1 << 20];
         for (int i = 0; i < 8; i++) {
             new Random(i).nextBytes(value);
@@ -196,7 +196,7 @@ class ClusterIT {
                             .setValue(ByteString.copyFrom(value))
                             .build());
         }
-        outgrowTheLog(leader, "k");
+        writeUntilLogIsTruncated(leader, "k");
     }
 
     /**
@@ -204,13 +204,13 @@ class ClusterIT {
      * the previous one, and the first may already be in progress. A fixed number of puts is not enough: a leader that
      * has just sent a snapshot, as in the previous test, takes none for ten seconds.
      */
-    private static void outgrowTheLog(ProcessMember leader, String key) {
+    private static void writeUntilLogIsTruncated(ProcessMember leader, String key) {
         int taken = leader.snapshotsTaken();
-        long deadline = System.nanoTime() + SNAPSHOTS_BOUND.toNanos();
+        long deadline = System.nanoTime() + SNAPSHOTS_TIMEOUT.toNanos();
         while (leader.snapshotsTaken() < taken + 3) {
             if (System.nanoTime() - deadline > 0) {
                 throw new AssertionError(
-                        "no three snapshots within %s; the log ends:%n%s".formatted(SNAPSHOTS_BOUND, leader.logTail()));
+                        "fewer than three snapshots within %s; log tail:%n%s".formatted(SNAPSHOTS_TIMEOUT, leader.logTail()));
             }
             for (int i = 0; i < 2 * SNAPSHOT_COUNT; i++) {
                 put(leader, key, 20);
@@ -220,7 +220,7 @@ class ClusterIT {
 
     private static void killWhen(ProcessMember member, String step, Eventually.Condition reached) {
         member.launch();
-        Eventually.await(BOUND, () -> step, reached);
+        Eventually.await(TIMEOUT, () -> step, reached);
         member.kill();
     }
 
@@ -240,29 +240,29 @@ class ClusterIT {
     @Test
     void futureRevisionWatchOnLaggingMemberGetsNoEarlierEvents() throws Exception {
         ProcessMember leader = awaitLeader();
-        ProcessMember behind = otherThan(leader);
+        ProcessMember lagging = otherThan(leader);
         long start = header(leader).getRevision() + SNAPSHOT_COUNT;
         RecordedWatch watch = RecordedWatch.start(
-                Channels.of(behind),
+                Channels.of(lagging),
                 WatchCreateRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("watched"))
                         .setStartRevision(start)
                         .build());
         Eventually.await(
-                BOUND, () -> "the watch is created", () -> !watch.responses().isEmpty());
-        int logged = behind.log().length();
-        behind.pause();
+                TIMEOUT, () -> "the watch is created", () -> !watch.responses().isEmpty());
+        int logged = lagging.log().length();
+        lagging.pause();
         try {
-            outgrowTheLog(leader, "watched");
+            writeUntilLogIsTruncated(leader, "watched");
         } finally {
-            behind.resume();
+            lagging.resume();
         }
         long last = header(leader).getRevision();
 
-        watch.awaitRevision(last, BOUND);
+        watch.awaitRevision(last, TIMEOUT);
 
         watch.close();
-        assertThat(behind.log().substring(logged)).contains("snapshot loaded");
+        assertThat(lagging.log().substring(logged)).contains("snapshot loaded");
         assertThat(watch.responses().stream()
                         .flatMap(response -> response.getEventsList().stream())
                         .map(event -> event.getKv().getModRevision()))
@@ -284,12 +284,12 @@ class ClusterIT {
         var unused = kv(leader)
                 .compact(CompactionRequest.newBuilder().setRevision(compacted).build());
         ByteString key = ByteString.copyFromUtf8("beside");
-        RangeRequest gone =
+        RangeRequest compactedRead =
                 RangeRequest.newBuilder().setKey(key).setRevision(compacted - 1).build();
         TxnRequest txn = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder().setKey(key)))
-                .addSuccess(RequestOp.newBuilder().setRequestRange(gone))
+                .addSuccess(RequestOp.newBuilder().setRequestRange(compactedRead))
                 .build();
 
         for (ProcessMember member : cluster.members()) {
@@ -309,7 +309,7 @@ class ClusterIT {
     private static KVGrpc.KVBlockingStub kv(ProcessMember member) {
         return KVGrpc.newBlockingStub(Channels.of(member))
                 .withWaitForReady()
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS);
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     /** The resumed member still considers itself leader, and receives the read before any peer message. */
@@ -317,23 +317,23 @@ class ClusterIT {
     void resumedLeaderServesNoStaleRead() throws Exception {
         ProcessMember paused = awaitLeader();
         ProcessMember other = otherThan(paused);
-        RangeRequest question = RangeRequest.newBuilder()
+        RangeRequest request = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("while it was paused"))
                 .build();
-        ListenableFuture<RangeResponse> answer;
+        ListenableFuture<RangeResponse> pendingRead;
         paused.pause();
         try {
-            Eventually.answer(OUTAGE_BOUND, () -> put(other, "while it was paused", 2));
-            answer = KVGrpc.newFutureStub(Channels.of(paused))
-                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
-                    .range(question);
+            Eventually.answer(OUTAGE_TIMEOUT, () -> put(other, "while it was paused", 2));
+            pendingRead = KVGrpc.newFutureStub(Channels.of(paused))
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .range(request);
             // Gives the request time to arrive.
-            assertThat(Eventually.holds(Duration.ofMillis(200), answer::isDone)).isFalse();
+            assertThat(Eventually.holds(Duration.ofMillis(200), pendingRead::isDone)).isFalse();
         } finally {
             paused.resume();
         }
 
-        assertThat(answer.get().getCount()).isEqualTo(1);
+        assertThat(pendingRead.get().getCount()).isEqualTo(1);
     }
 
     @Test
@@ -356,8 +356,8 @@ class ClusterIT {
                 .getHeader();
     }
 
-    private static void write(ProcessMember member, Set<String> acknowledged, AtomicBoolean over) {
-        for (int i = 0; !over.get(); i++) {
+    private static void write(ProcessMember member, Set<String> acknowledged, AtomicBoolean stopped) {
+        for (int i = 0; !stopped.get(); i++) {
             String key = "w/%s/%d".formatted(member.endpoint(), i);
             try {
                 put(member, key, 2);
@@ -397,7 +397,7 @@ class ClusterIT {
     }
 
     private ProcessMember awaitLeader() throws Exception {
-        return Eventually.answer(BOUND, () -> cluster.members().stream()
+        return Eventually.answer(TIMEOUT, () -> cluster.members().stream()
                 .filter(member -> {
                     var status = MaintenanceGrpc.newBlockingStub(Channels.of(member))
                             .withDeadlineAfter(5, TimeUnit.SECONDS)
@@ -410,7 +410,7 @@ class ClusterIT {
 
     private void awaitEqualHashes() {
         Eventually.await(
-                BOUND,
+                TIMEOUT,
                 () -> "equal hashes",
                 () -> cluster.members().stream()
                                 .map(member -> MaintenanceGrpc.newBlockingStub(Channels.of(member))

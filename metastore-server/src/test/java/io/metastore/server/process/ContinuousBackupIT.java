@@ -58,7 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("compat")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class ContinuousBackupIT {
-    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString FROM = ByteString.copyFromUtf8("k");
     private static final ByteString TO = ByteString.copyFromUtf8("l");
     private static final int WRITERS = 6;
@@ -104,7 +104,7 @@ class ContinuousBackupIT {
             boolean interrupted = false;
             for (int round = 0; round < 2 || !interrupted; round++) {
                 assertThat(round).as("kills that missed a snapshot").isLessThan(8);
-                ProcessMember leader = Eventually.answer(BOUND, () -> cluster.members().stream()
+                ProcessMember leader = Eventually.answer(TIMEOUT, () -> cluster.members().stream()
                         .filter(ContinuousBackupIT::isLeader)
                         .findFirst()
                         .orElseThrow());
@@ -275,12 +275,12 @@ class ContinuousBackupIT {
                             .setRangeEnd(TO)
                             .setStartRevision(recorded() + 1)
                             .build());
-            Eventually.await(BOUND, () -> "events up to " + revision, () -> watch.lastRevision() >= revision);
+            Eventually.await(TIMEOUT, () -> "events up to " + revision, () -> watch.lastRevision() >= revision);
             watch.responses().stream()
                     .flatMap(response -> response.getEventsList().stream())
                     .filter(event -> event.getKv().getModRevision() <= revision)
                     .forEach(history::add);
-            Eventually.await(BOUND, () -> "a compaction", () -> compact(channel, revision));
+            Eventually.await(TIMEOUT, () -> "a compaction", () -> compact(channel, revision));
             return revision;
         }));
     }
@@ -298,13 +298,13 @@ class ContinuousBackupIT {
 
     private long awaitWrites() {
         long goal = written.get() + 100;
-        Eventually.await(BOUND, () -> "revision " + goal, () -> written.get() >= goal);
+        Eventually.await(TIMEOUT, () -> "revision " + goal, () -> written.get() >= goal);
         return written.get();
     }
 
     /** Returns false if the snapshot completed before the kill. */
     private static boolean killDuringSnapshot(ProcessMember member, Path root) throws IOException {
-        long deadline = System.nanoTime() + BOUND.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (true) {
             Path chain = newest(newest(root, member.memberName() + "-"), "");
             assertThat(deadline - System.nanoTime())
@@ -382,7 +382,7 @@ class ContinuousBackupIT {
 
     private static void awaitBackup(long revision, Path... roots) throws Exception {
         Eventually.answer(
-                BOUND, () -> assertThat(backup("list", (Object[]) roots).lines())
+                TIMEOUT, () -> assertThat(backup("list", (Object[]) roots).lines())
                         .anyMatch(line -> line.matches("\\d.*") && Long.parseLong(line.split(" +", 3)[1]) >= revision));
     }
 

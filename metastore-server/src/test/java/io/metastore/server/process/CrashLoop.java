@@ -35,12 +35,12 @@ final class CrashLoop {
     private static final int CLIENTS = 8;
     private static final int WATCHERS = 4;
     /** Limits on the responses and the time between a start and the next crash, except for the last crash. */
-    private static final int CALLS_PER_LIFE = 1_500;
+    private static final int MAX_CALLS_BEFORE_CRASH = 1_500;
 
-    private static final Duration LIFE_BOUND = Duration.ofSeconds(3);
-    private static final Duration LONG_LIFE_BOUND = Duration.ofMinutes(10);
-    private static final LoadClient.Manner MANNER = new LoadClient.Manner(Duration.ofSeconds(20), Duration.ZERO, false);
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration MAX_TIME_BEFORE_CRASH = Duration.ofSeconds(3);
+    private static final Duration MIN_CALLS_TIMEOUT = Duration.ofMinutes(10);
+    private static final LoadClient.Options OPTIONS = new LoadClient.Options(Duration.ofSeconds(20), Duration.ZERO, false);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
     private final ProcessMember member;
@@ -77,13 +77,13 @@ final class CrashLoop {
         return run(crashes, 0);
     }
 
-    /** @param leastCalls the number of calls before the last crash, so that it hits a warm member with a long log */
-    List<Violation> run(int crashes, int leastCalls) {
+    /** @param minCalls the number of calls before the last crash, so that it hits a warm member with a long log */
+    List<Violation> run(int crashes, int minCalls) {
         grantLeases();
         for (int i = 0; i < crashes; i++) {
             epoch++;
             crash.prepare();
-            underLoad(epoch == crashes ? leastCalls - calls.size() : 0);
+            crashUnderLoad(epoch == crashes ? minCalls - calls.size() : 0);
             member.start();
             List<Violation> violations = findViolations();
             if (!violations.isEmpty()) {
@@ -106,7 +106,7 @@ final class CrashLoop {
                 .flatMap(watch -> watch.responses().stream())
                 .mapToLong(WatchResponse::getEventsCount)
                 .sum();
-        return "seed %d: %d crashes, %d calls answered, %d without answer, %d revisions, %d watches with %d events, compacted %d"
+        return "seed %d: %d crashes, %d calls acknowledged, %d without response, %d revisions, %d watches with %d events, compacted %d"
                 .formatted(seed, epoch, acknowledged, unknown, log.lastRevision(), watches.size(), events, compacted);
     }
 
@@ -115,7 +115,7 @@ final class CrashLoop {
         for (int id = 1; id <= Workload.LEASES; id++) {
             LeaseGrpc.newBlockingStub(channel)
                     .withWaitForReady()
-                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .leaseGrant(LeaseGrantRequest.newBuilder()
                             .setID(id)
                             .setTTL(1_000_000)
@@ -124,44 +124,44 @@ final class CrashLoop {
         channel.shutdownNow();
     }
 
-    private void underLoad(int leastCalls) {
+    private void crashUnderLoad(int minCalls) {
         List<ManagedChannel> channels = new ArrayList<>();
         List<LoadClient> clients = new ArrayList<>();
         List<Thread> threads = new ArrayList<>();
         List<RecordedWatch> live = new ArrayList<>();
-        LongAdder answered = new LongAdder();
+        LongAdder completed = new LongAdder();
         for (int i = 0; i < WATCHERS; i++) {
             channels.add(member.channel());
-            live.add(RecordedWatch.start(channels.get(i), anyWatch()));
+            live.add(RecordedWatch.start(channels.get(i), randomWatch()));
         }
         for (int i = 0; i < CLIENTS; i++) {
             ManagedChannel channel = member.channel();
             channels.add(channel);
             Workload workload = new Workload(random.nextLong(), i);
             LoadClient client = new LoadClient(
-                    i, epoch + "-" + i, 0, channel, workload::next, call -> answered.increment(), MANNER);
+                    i, epoch + "-" + i, 0, channel, workload::next, call -> completed.increment(), OPTIONS);
             clients.add(client);
             threads.add(new Thread(client, "load-" + i));
         }
         threads.forEach(Thread::start);
-        long enough = random.nextInt(4) == 0 ? random.nextInt(30) : random.nextInt(CALLS_PER_LIFE);
-        Eventually.holds(LIFE_BOUND, () -> answered.sum() >= enough);
-        Eventually.await(LONG_LIFE_BOUND, () -> leastCalls + " calls are answered", () -> answered.sum() >= leastCalls);
-        letThemWork(Duration.ofMillis(random.nextInt(20)));
+        long enough = random.nextInt(4) == 0 ? random.nextInt(30) : random.nextInt(MAX_CALLS_BEFORE_CRASH);
+        Eventually.holds(MAX_TIME_BEFORE_CRASH, () -> completed.sum() >= enough);
+        Eventually.await(MIN_CALLS_TIMEOUT, () -> minCalls + " calls complete", () -> completed.sum() >= minCalls);
+        sleep(Duration.ofMillis(random.nextInt(20)));
         if (compacting && random.nextBoolean()) {
             compact(channels.get(0));
-            letThemWork(Duration.ofMillis(random.nextInt(60)));
+            sleep(Duration.ofMillis(random.nextInt(60)));
         }
         crash.now();
         clients.forEach(LoadClient::stop);
-        threads.forEach(thread -> Eventually.await(BOUND, () -> "the end of " + thread, () -> !thread.isAlive()));
+        threads.forEach(thread -> Eventually.await(TIMEOUT, () -> thread + " exits", () -> !thread.isAlive()));
         clients.forEach(client -> calls.addAll(client.calls()));
         live.forEach(watch -> watches.add(watch.record(0)));
         channels.forEach(ManagedChannel::shutdownNow);
     }
 
     /** Sleeps while the clients generate load. */
-    private static void letThemWork(Duration time) {
+    private static void sleep(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         Eventually.holds(time, () -> System.nanoTime() - end > 0);
     }
@@ -179,7 +179,7 @@ final class CrashLoop {
         }
     }
 
-    private WatchCreateRequest anyWatch() {
+    private WatchCreateRequest randomWatch() {
         long oldest = Math.max(2, compacted + 1);
         long start = random.nextBoolean() ? 0 : Math.max(oldest, log.lastRevision() - 200 + random.nextInt(220));
         return WatchCreateRequest.newBuilder()
@@ -195,15 +195,15 @@ final class CrashLoop {
         try {
             long revision = KVGrpc.newBlockingStub(channel)
                     .withWaitForReady()
-                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .range(RangeRequest.newBuilder().setKey(ZERO).build())
                     .getHeader()
                     .getRevision();
-            if (revision < newestAnswered()) {
+            if (revision < lastAcknowledgedRevision()) {
                 return List.of(new Violation(
                         Violation.Rule.ACKNOWLEDGED_IS_NEVER_LOST,
-                        "the revision is %d after crash %d; answered was %d"
-                                .formatted(revision, epoch, newestAnswered())));
+                        "the revision is %d after crash %d, but %d was acknowledged"
+                                .formatted(revision, epoch, lastAcknowledgedRevision())));
             }
             readLog(channel, revision);
             StateComparison comparison = new StateComparison("after crash " + epoch, channel, log);
@@ -215,7 +215,7 @@ final class CrashLoop {
         }
     }
 
-    private long newestAnswered() {
+    private long lastAcknowledgedRevision() {
         return calls.stream()
                 .filter(call -> call.response() != null)
                 .mapToLong(CrashLoop::revisionOf)
@@ -234,7 +234,7 @@ final class CrashLoop {
                         .setRangeEnd(ZERO)
                         .setStartRevision(log.lastRevision() + 1)
                         .build());
-        history.awaitRevision(revision, BOUND);
+        history.awaitRevision(revision, TIMEOUT);
         history.close();
         history.responses().stream()
                 .flatMap(response -> response.getEventsList().stream())

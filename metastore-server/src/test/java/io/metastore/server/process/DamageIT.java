@@ -75,7 +75,7 @@ class DamageIT {
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         if (member != null) {
             member.close();
         }
@@ -83,8 +83,8 @@ class DamageIT {
 
     @Test
     void refusesALogWithAFlippedByteInTheMiddle() throws IOException {
-        refusedAfter(() -> {
-            Place middle = middle();
+        assertRefusesToStartAfter(() -> {
+            FilePosition middle = middle();
             try (RandomAccessFile file = new RandomAccessFile(middle.file().toFile(), "rw")) {
                 file.seek(middle.offset());
                 int before = file.read();
@@ -96,8 +96,8 @@ class DamageIT {
 
     @Test
     void refusesALogThatIsCutInTheMiddle() throws IOException {
-        refusedAfter(() -> {
-            Place middle = middle();
+        assertRefusesToStartAfter(() -> {
+            FilePosition middle = middle();
             try (RandomAccessFile file = new RandomAccessFile(middle.file().toFile(), "rw")) {
                 file.setLength(middle.offset());
             }
@@ -107,8 +107,8 @@ class DamageIT {
     /** Simulates a copy or repair that keeps the file's length but fills its second half with zeros. */
     @Test
     void refusesALogWhoseSecondHalfIsBlank() throws IOException {
-        refusedAfter(() -> {
-            Place middle = middle();
+        assertRefusesToStartAfter(() -> {
+            FilePosition middle = middle();
             try (RandomAccessFile file = new RandomAccessFile(middle.file().toFile(), "rw")) {
                 long length = file.length();
                 file.setLength(middle.offset());
@@ -119,12 +119,12 @@ class DamageIT {
 
     @Test
     void refusesToStartWithoutLogSegment() throws IOException {
-        refusedAfter(() -> Files.delete(middle().file()));
+        assertRefusesToStartAfter(() -> Files.delete(middle().file()));
     }
 
     @Test
     void refusesToStartWithoutLog() throws IOException {
-        refusedAfter(() -> FileTrees.delete(log()));
+        assertRefusesToStartAfter(() -> FileTrees.delete(log()));
     }
 
     @Test
@@ -142,7 +142,7 @@ class DamageIT {
         member.runBy(Binaries.metastore().withFlags("--storage-cache-bytes=" + SMALL_CACHE_BYTES));
         member.start();
         ManagedChannel channel = member.channel();
-        writeMoreThanIsKeptInMemory(channel);
+        overflowCache(channel);
         member.stop();
         member.start();
         for (Path file : FileTrees.files(member.dataDir().resolve("member/state"))) {
@@ -150,9 +150,9 @@ class DamageIT {
                 flipThroughout(file);
             }
         }
-        Eventually.await(Duration.ofSeconds(30), () -> "the member ends by itself", () -> {
+        Eventually.await(Duration.ofSeconds(30), () -> "the member exits by itself", () -> {
             if (member.isAlive()) {
-                askForAllVersions(channel);
+                readAllRevisions(channel);
             }
             return !member.isAlive();
         });
@@ -162,7 +162,7 @@ class DamageIT {
         assertThat(member.logOfThisStart()).contains("the state is damaged", "checksum mismatch");
     }
 
-    private static void writeMoreThanIsKeptInMemory(ManagedChannel channel) {
+    private static void overflowCache(ManagedChannel channel) {
         byte[] incompressible = new byte[LARGE_VALUE_BYTES];
         Random random = new Random(1);
         for (int i = 0; i < 2 * SMALL_CACHE_BYTES / LARGE_VALUE_BYTES; i++) {
@@ -189,7 +189,7 @@ class DamageIT {
         }
     }
 
-    private static void askForAllVersions(ManagedChannel channel) {
+    private static void readAllRevisions(ManagedChannel channel) {
         try {
             var unused = MaintenanceGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(5, TimeUnit.SECONDS)
@@ -206,27 +206,27 @@ class DamageIT {
                 new ProcessMember(Binaries.metastore(), member.dataDir(), directory.resolve("second.log"))) {
             assertThat(second.startRefused()).contains("in use by another process");
         }
-        assertEverythingIsThere();
+        assertAllKeysPresent();
     }
 
-    private interface Damage {
-        void inflict() throws IOException;
+    private interface Corruption {
+        void apply() throws IOException;
     }
 
-    private void refusedAfter(Damage damage) throws IOException {
-        damage.inflict();
+    private void assertRefusesToStartAfter(Corruption corruption) throws IOException {
+        corruption.apply();
 
-        String said = member.startRefused();
+        String output = member.startRefused();
 
-        String reason = said.lines().reduce((earlier, later) -> later).orElse("");
+        String reason = output.lines().reduce((earlier, later) -> later).orElse("");
         System.out.println("refused: " + reason);
-        assertThat(said).containsIgnoringCase("log").containsPattern("(?i)damage|corrupt|missing|shorter|ends at|lost");
+        assertThat(output).containsIgnoringCase("log").containsPattern("(?i)damage|corrupt|missing|shorter|ends at|lost");
         restoreIntactMember();
         member.start();
-        assertEverythingIsThere();
+        assertAllKeysPresent();
     }
 
-    private void assertEverythingIsThere() {
+    private void assertAllKeysPresent() {
         ManagedChannel channel = member.channel();
         long count = KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
@@ -240,16 +240,16 @@ class DamageIT {
         assertThat(count).isEqualTo(WRITES);
     }
 
-    private record Place(Path file, long offset) {}
+    private record FilePosition(Path file, long offset) {}
 
     /** Returns the position of the middle write in the log. */
-    private Place middle() throws IOException {
+    private FilePosition middle() throws IOException {
         byte[] wanted = MIDDLE.getBytes(StandardCharsets.UTF_8);
         for (Path file : FileTrees.files(log())) {
             String content = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1);
             int at = content.indexOf(new String(wanted, StandardCharsets.ISO_8859_1));
             if (at >= 0) {
-                return new Place(file, at);
+                return new FilePosition(file, at);
             }
         }
         throw new AssertionError("no file of %s holds the value of a write".formatted(log()));

@@ -37,7 +37,7 @@ class DefragmentIT {
             try {
                 Future<?> defragmented =
                         MaintenanceGrpc.newFutureStub(channel).defragment(DefragmentRequest.getDefaultInstance());
-                Eventually.await(TIMEOUT, () -> "it has begun", trap::isReached);
+                Eventually.await(TIMEOUT, () -> "defragmentation has started", trap::isReached);
 
                 assertServes(channel);
 

@@ -45,14 +45,14 @@ class DiskFullIT {
     private static final int EXIT_FATAL = 3;
     private static final int WRITES = 300;
     /** The size of a request that is accepted on a full disk and makes a large log entry. */
-    private static final int LONG_BYTES = 1 << 20;
+    private static final int LARGE_REQUEST_BYTES = 1 << 20;
 
     /** Less than the free space that a member requires. */
     private static final long NEARLY_FULL_BYTES = 48L << 20;
 
     private static final int ELECTIONS = 7;
     /** A member checks for member list changes once per second. */
-    private static final Duration LIST_IS_SEEN = Duration.ofSeconds(3);
+    private static final Duration MEMBER_LIST_DELAY = Duration.ofSeconds(3);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -74,14 +74,14 @@ class DiskFullIT {
                 deleted++;
             }
 
-            assertThat(member.endsWithin(TIMEOUT)).as("it ends").isTrue();
+            assertThat(member.exitsWithin(TIMEOUT)).as("the member exits").isTrue();
             assertThat(member.exitCode()).isEqualTo(EXIT_FATAL);
             assertThat(member.logOfThisStart())
                     .contains("No space left on device")
                     .containsOnlyOnce("raising alarm NOSPACE");
             assertThat(deleted).as("deleted on the full disk").isPositive();
 
-            disk.makeRoom();
+            disk.freeSpace();
             member.start();
             // The last delete was not acknowledged but may have been applied.
             assertThat(count(channel)).isBetween(WRITES - deleted - 1L, (long) WRITES - deleted);
@@ -99,7 +99,7 @@ class DiskFullIT {
                                 directory.resolve("member.log"))
                         .start()) {
             ManagedChannel channel = member.channel();
-            byte[] incompressible = new byte[LONG_BYTES];
+            byte[] incompressible = new byte[LARGE_REQUEST_BYTES];
             new Random(1).nextBytes(incompressible);
             PutRequest.Builder large = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k1"));
             put(channel, "k0");
@@ -117,7 +117,7 @@ class DiskFullIT {
                     .hasMessageContaining("bytes of free disk space");
             assertThat(delete(channel, "k0")).isTrue();
 
-            disk.makeRoom();
+            disk.freeSpace();
             maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance()));
             assertThat(count(channel)).isOne();
             channel.shutdownNow();
@@ -136,14 +136,14 @@ class DiskFullIT {
             disk.fill(NEARLY_FULL_BYTES);
             Eventually.await(
                     TIMEOUT,
-                    () -> "puts are refused; the log of m1 ends:%n%s".formatted(full.logTail()),
+                    () -> "puts are refused; log tail of m1:%n%s".formatted(full.logTail()),
                     () -> isRefused(channel));
             disk.fill(0);
 
             addPeerUrl(full, channel);
-            assertThat(full.endsWithin(LIST_IS_SEEN)).as("it ends").isFalse();
+            assertThat(full.exitsWithin(MEMBER_LIST_DELAY)).as("the member exits").isFalse();
             for (int i = 0; i < ELECTIONS; i++) {
-                lead(cluster.member(i % 3), cluster);
+                makeLeader(cluster.member(i % 3), cluster);
             }
 
             assertThat(full.isAlive()).isTrue();
@@ -163,10 +163,10 @@ class DiskFullIT {
                         .build());
     }
 
-    private static void lead(ProcessMember next, ProcessCluster cluster) {
+    private static void makeLeader(ProcessMember next, ProcessCluster cluster) {
         Eventually.await(
                 TIMEOUT,
-                () -> "%s leads; m1 ends:%n%s"
+                () -> "%s becomes leader; log tail of m1:%n%s"
                         .formatted(next.memberName(), cluster.member(0).logTail()),
                 () -> {
                     StatusResponse wanted = status(next);
@@ -176,7 +176,7 @@ class DiskFullIT {
                     for (ProcessMember member : cluster.members()) {
                         StatusResponse status = status(member);
                         if (status.getLeader() == status.getHeader().getMemberId()) {
-                            move(member, wanted.getHeader().getMemberId());
+                            transferLeadership(member, wanted.getHeader().getMemberId());
                         }
                     }
                     return false;
@@ -187,7 +187,7 @@ class DiskFullIT {
         return maintenance(member, stub -> stub.status(StatusRequest.getDefaultInstance()));
     }
 
-    private static void move(ProcessMember leader, long target) {
+    private static void transferLeadership(ProcessMember leader, long target) {
         var unused = maintenance(
                 leader,
                 stub -> stub.moveLeader(
@@ -232,7 +232,7 @@ class DiskFullIT {
                         .setKey(name)
                         .setTarget(Compare.CompareTarget.VALUE)
                         .setResult(Compare.CompareResult.NOT_EQUAL)
-                        .setValue(ByteString.copyFrom(new byte[LONG_BYTES])))
+                        .setValue(ByteString.copyFrom(new byte[LARGE_REQUEST_BYTES])))
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete))
                 .build();
         try {
@@ -240,7 +240,7 @@ class DiskFullIT {
                     .withDeadlineAfter(30, TimeUnit.SECONDS)
                     .txn(txn)
                     .getSucceeded();
-        } catch (StatusRuntimeException ended) {
+        } catch (StatusRuntimeException noResponse) {
             return false;
         }
     }

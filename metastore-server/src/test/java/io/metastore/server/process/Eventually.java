@@ -20,8 +20,8 @@ public final class Eventually {
     }
 
     /** Returns true once the condition holds, or false on timeout. An exception counts as "not yet". */
-    public static boolean holds(Duration bound, Condition condition) {
-        long deadline = System.nanoTime() + bound.toNanos();
+    public static boolean holds(Duration timeout, Condition condition) {
+        long deadline = System.nanoTime() + timeout.toNanos();
         // Back off: a poll may be an RPC, which takes CPU from the awaited work.
         for (long pause = PAUSE_NANOS; ; pause = Math.min(LONGEST_PAUSE_NANOS, pause + pause / 8)) {
             if (met(condition)) {
@@ -34,18 +34,18 @@ public final class Eventually {
         }
     }
 
-    public static void await(Duration bound, Supplier<String> what, Condition condition) {
-        if (!holds(bound, condition)) {
-            throw new AssertionError("not within %s: %s".formatted(bound, what.get()));
+    public static void await(Duration timeout, Supplier<String> description, Condition condition) {
+        if (!holds(timeout, condition)) {
+            throw new AssertionError("not within %s: %s".formatted(timeout, description.get()));
         }
     }
 
     /** Retries the call until it returns a result. Throws its last exception on timeout. */
-    public static <T> T answer(Duration bound, Callable<T> question) throws Exception {
-        long deadline = System.nanoTime() + bound.toNanos();
+    public static <T> T answer(Duration timeout, Callable<T> attempt) throws Exception {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
             try {
-                return question.call();
+                return attempt.call();
             } catch (Exception | AssertionError e) {
                 if (System.nanoTime() - deadline > 0) {
                     throw e;

@@ -24,7 +24,7 @@ public final class FileTrees {
     }
 
     /** Whether no file under the root was modified within the given time. */
-    static boolean isAtRest(Path root, Duration time) throws IOException {
+    static boolean isUnmodifiedFor(Path root, Duration time) throws IOException {
         Instant since = Instant.now().minus(time);
         for (Path file : files(root)) {
             if (Files.getLastModifiedTime(file).toInstant().isAfter(since)) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Two of three members are permanently lost, and the third continues as a single-member cluster. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class ForcedClusterIT {
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int KEYS = 50;
 
     @TempDir
@@ -37,7 +37,7 @@ class ForcedClusterIT {
                 put(cluster.member(i % 3), "k" + i);
             }
             ProcessMember survivor = cluster.member(2);
-            Eventually.await(BOUND, () -> "all is at the survivor", () -> keys(survivor, true) == KEYS);
+            Eventually.await(TIMEOUT, () -> "the survivor has all keys", () -> keys(survivor, true) == KEYS);
             long id = members(survivor).stream()
                     .filter(member -> member.getName().equals(survivor.memberName()))
                     .findFirst()
@@ -64,7 +64,7 @@ class ForcedClusterIT {
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
             put(cluster.member(0), "a");
             ProcessMember survivor = cluster.member(1);
-            Eventually.await(BOUND, () -> "all is at the survivor", () -> keys(survivor, true) == 1);
+            Eventually.await(TIMEOUT, () -> "the survivor has all keys", () -> keys(survivor, true) == 1);
             cluster.members().forEach(ProcessMember::kill);
             survivor.runBy(program.withFlags("--force-new-cluster")).start();
             try (ProcessMember added = new ProcessMember(program, directory.resolve("new")).named("new")) {
@@ -122,10 +122,10 @@ class ForcedClusterIT {
                 .getMembersList());
     }
 
-    private static <T> T call(ProcessMember member, Function<ManagedChannel, T> question) {
+    private static <T> T call(ProcessMember member, Function<ManagedChannel, T> request) {
         ManagedChannel channel = member.channel();
         try {
-            return question.apply(channel);
+            return request.apply(channel);
         } finally {
             channel.shutdownNow();
         }

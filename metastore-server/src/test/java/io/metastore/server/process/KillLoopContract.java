@@ -21,7 +21,7 @@ abstract class KillLoopContract {
     abstract int kills();
 
     /** Returns the minimum number of calls before the last kill. */
-    int leastCalls() {
+    int minCalls() {
         return 0;
     }
 
@@ -31,7 +31,7 @@ abstract class KillLoopContract {
         try (ProcessMember member = new ProcessMember(program(), directory.resolve("data")).start()) {
             CrashLoop loop = new CrashLoop(member, seed, true, member::kill);
 
-            List<Violation> violations = loop.run(kills(), leastCalls());
+            List<Violation> violations = loop.run(kills(), minCalls());
 
             System.out.println("kill loop, " + program().name() + ", " + loop.summary());
             assertThat(violations).as(loop.summary()).isEmpty();

@@ -19,7 +19,7 @@ class KillLoopIT extends KillLoopContract {
     }
 
     @Override
-    int leastCalls() {
+    int minCalls() {
         return Integer.getInteger("kills.calls", 12_000);
     }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class LauncherIT {
 
-    private static final Duration STOP_BOUND = Duration.ofSeconds(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     @TempDir
     Path directory;
@@ -52,11 +52,11 @@ class LauncherIT {
     void stopsOnSigtermAndRestartsWithAllData() {
         try (ProcessMember member = start()) {
             put(member, "k", "v");
-            long asked = System.nanoTime();
+            long signaledNanos = System.nanoTime();
 
             member.stop();
 
-            assertThat(Duration.ofNanos(System.nanoTime() - asked)).isLessThan(STOP_BOUND);
+            assertThat(Duration.ofNanos(System.nanoTime() - signaledNanos)).isLessThan(STOP_TIMEOUT);
             member.start();
             assertThat(get(member, "k")).isEqualTo("v");
         }
@@ -67,7 +67,7 @@ class LauncherIT {
         ProcFs.assumeMounted();
         String unshare = Binaries.tool("unshare").toString();
         Process trial = new ProcessBuilder(unshare, "--fork", "--pid", "true").start();
-        Binaries.needForFault(trial.waitFor() == 0, "this machine lets nobody make a namespace of processes");
+        Binaries.needForFault(trial.waitFor() == 0, "this machine does not allow PID namespaces");
         Program program = Binaries.metastore();
         List<String> command = List.of(
                 unshare, "--fork", "--pid", "--kill-child", program.command().get(0));
@@ -79,7 +79,7 @@ class LauncherIT {
 
             server.destroy();
 
-            assertThat(member.endsWithin(STOP_BOUND)).isTrue();
+            assertThat(member.exitsWithin(STOP_TIMEOUT)).isTrue();
             assertThat(member.exitCode()).isZero();
         }
     }
@@ -104,7 +104,7 @@ class LauncherIT {
         try (ProcessMember member = start()) {
             int clientPort = Integer.parseInt(member.endpoint().replaceAll(".*:", ""));
 
-            List<String> listening = Eventually.answer(STOP_BOUND, () -> listening(member.pid()));
+            List<String> listening = Eventually.answer(STOP_TIMEOUT, () -> listening(member.pid()));
 
             assertThat(listening)
                     .containsExactlyInAnyOrder(
@@ -139,10 +139,10 @@ class LauncherIT {
         String etcd = Binaries.metastore().command().get(0);
         String metastore = Path.of(etcd).resolveSibling("metastore").toString();
 
-        String etcds = "etcd Version: 3\\.7\\.\\d+\nGit SHA: .*\nGo Version: .*\nGo OS/Arch: .*\n";
-        assertThat(output(etcd, "--version")).matches(etcds);
-        assertThat(output(etcd, "--name=a", "--version")).matches(etcds);
-        assertThat(output(metastore, "--version")).matches(etcds + "MetaStore Version: \\d.*\n");
+        String etcdVersion = "etcd Version: 3\\.7\\.\\d+\nGit SHA: .*\nGo Version: .*\nGo OS/Arch: .*\n";
+        assertThat(output(etcd, "--version")).matches(etcdVersion);
+        assertThat(output(etcd, "--name=a", "--version")).matches(etcdVersion);
+        assertThat(output(metastore, "--version")).matches(etcdVersion + "MetaStore Version: \\d.*\n");
     }
 
     private static String output(String... command) throws IOException {
@@ -214,9 +214,9 @@ class LauncherIT {
     private long heapBytes(String variable, String value) {
         Program program = Binaries.metastore().withEnvironment(variable, value);
         try (ProcessMember member = new ProcessMember(program, directory.resolve(variable)).start()) {
-            Matcher told = Pattern.compile("heapBytes\":(\\d+)").matcher(member.log());
-            assertThat(told.find()).isTrue();
-            return Long.parseLong(told.group(1));
+            Matcher logged = Pattern.compile("heapBytes\":(\\d+)").matcher(member.log());
+            assertThat(logged.find()).isTrue();
+            return Long.parseLong(logged.group(1));
         }
     }
 

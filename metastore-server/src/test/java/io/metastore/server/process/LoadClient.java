@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class LoadClient implements Runnable {
 
     /** The backoff after a call without a response. */
-    private static final long AFTER_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
     /** Errors that, like a refused connection, prove a call had no effect. Other errors leave the outcome unknown. */
     private static final Set<Status.Code> REFUSALS = Set.of(
@@ -46,8 +46,8 @@ public final class LoadClient implements Runnable {
     private final int member;
     private final ManagedChannel channel;
     private final Function<String, Message> requests;
-    private final Consumer<Call> answered;
-    private final Manner manner;
+    private final Consumer<Call> listener;
+    private final Options options;
     private final List<Call> calls = new ArrayList<>();
     private volatile boolean stopped;
 
@@ -55,9 +55,9 @@ public final class LoadClient implements Runnable {
      * How a client behaves.
      *
      * @param pause the delay between a response and the next call
-     * @param staysOn whether the client continues after a call without a response
+     * @param continuesWithoutResponse whether the client continues after a call without a response
      */
-    public record Manner(Duration deadline, Duration pause, boolean staysOn) {}
+    public record Options(Duration deadline, Duration pause, boolean continuesWithoutResponse) {}
 
     /**
      * Creates a client with a unique number.
@@ -65,7 +65,7 @@ public final class LoadClient implements Runnable {
      * @param name the unique prefix of its call IDs
      * @param member the index of the member that it calls
      * @param requests creates the next request from the call ID
-     * @param answered notified of each successful or rejected call, on the client's thread
+     * @param listener notified of each successful or rejected call, on the client's thread
      */
     public LoadClient(
             int client,
@@ -73,15 +73,15 @@ public final class LoadClient implements Runnable {
             int member,
             ManagedChannel channel,
             Function<String, Message> requests,
-            Consumer<Call> answered,
-            Manner manner) {
+            Consumer<Call> listener,
+            Options options) {
         this.client = client;
         this.name = name;
         this.member = member;
         this.channel = channel;
         this.requests = requests;
-        this.answered = answered;
-        this.manner = manner;
+        this.listener = listener;
+        this.options = options;
     }
 
     public void stop() {
@@ -99,14 +99,14 @@ public final class LoadClient implements Runnable {
             String id = name + "-" + sequence;
             Call call = call(id, requests.apply(id));
             if (call.outcome() != Outcome.UNKNOWN) {
-                answered.accept(call);
-            } else if (!manner.staysOn()) {
+                listener.accept(call);
+            } else if (!options.continuesWithoutResponse()) {
                 return;
             }
             LockSupport.parkNanos(
                     call.response() == null
-                            ? AFTER_FAILURE_NANOS
-                            : manner.pause().toNanos());
+                            ? BACKOFF_NANOS
+                            : options.pause().toNanos());
         }
     }
 
@@ -119,7 +119,7 @@ public final class LoadClient implements Runnable {
             response = ClientCalls.blockingUnaryCall(
                     channel,
                     methodOf(request),
-                    CallOptions.DEFAULT.withDeadlineAfter(manner.deadline().toMillis(), TimeUnit.MILLISECONDS),
+                    CallOptions.DEFAULT.withDeadlineAfter(options.deadline().toMillis(), TimeUnit.MILLISECONDS),
                     request);
         } catch (StatusRuntimeException e) {
             outcome = refused(e) ? Outcome.FAILED : Outcome.UNKNOWN;

@@ -24,12 +24,12 @@ public final class LoopDisk implements AutoCloseable {
     private static final long FILLED_BY_WRITING_BYTES = 8L << 20;
 
     private static final int BLOCK_BYTES = 4096;
-    private static final int MOST_KEPT_IN_A_ROW = 3;
+    private static final int MAX_CANARY_SURVIVALS = 3;
 
     private final Path image;
     private final Path mountPoint;
     private boolean mounted;
-    private int keptInARow;
+    private int canarySurvivals;
 
     /** Skips the test if this machine cannot create loop disks. */
     static LoopDisk create(Path directory) throws IOException {
@@ -109,16 +109,16 @@ public final class LoopDisk implements AutoCloseable {
         try {
             boolean kept = Files.exists(canary()) && Files.size(canary()) > 0;
             Files.deleteIfExists(canary());
-            keptInARow = kept ? keptInARow + 1 : 0;
-            if (keptInARow == MOST_KEPT_IN_A_ROW) {
-                throw new AssertionError("those were no power cuts: files that were not synced are still there");
+            canarySurvivals = kept ? canarySurvivals + 1 : 0;
+            if (canarySurvivals == MAX_CANARY_SURVIVALS) {
+                throw new AssertionError("the power cuts had no effect: unsynced files survived");
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Fills the disk except for {@code leftBytes}, until {@link #makeRoom}. Returns the free bytes. */
+    /** Fills the disk except for {@code leftBytes}, until {@link #freeSpace}. Returns the free bytes. */
     public long fill(long leftBytes) {
         try {
             long taken = Files.getFileStore(mountPoint).getUsableSpace() - leftBytes - FILLED_BY_WRITING_BYTES;
@@ -146,7 +146,7 @@ public final class LoopDisk implements AutoCloseable {
         }
     }
 
-    public void makeRoom() {
+    public void freeSpace() {
         try {
             if (Files.deleteIfExists(ballast())) {
                 // Fsync the deletion, or a later power cut would make the disk full again.

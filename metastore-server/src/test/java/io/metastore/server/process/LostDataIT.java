@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class LostDataIT {
 
-    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
     /** This member and the next to start would form a quorum that may lack acknowledged writes. */
@@ -34,14 +34,14 @@ class LostDataIT {
 
             lost.launch();
             Path raft = lost.dataDir().resolve("member/raft");
-            Eventually.await(BOUND, () -> "it has asked the others in vain", () -> Files.exists(raft));
+            Eventually.await(TIMEOUT, () -> "the member starts Raft without reaching a peer", () -> Files.exists(raft));
             cluster.member(1).launch();
 
-            Eventually.await(BOUND, () -> "it ends, its log:\n" + lost.logTail(), () -> !lost.isAlive());
+            Eventually.await(TIMEOUT, () -> "the member exits; log tail:\n" + lost.logTail(), () -> !lost.isAlive());
             assertThat(lost.exitCode()).isEqualTo(1);
             assertThat(lost.logOfThisStart()).contains("its data is gone; remove it and add it anew");
             assertThat(lost.startRefused())
-                    .as("what it has heard of is no data")
+                    .as("the second start is also refused")
                     .contains("its data is gone");
             cluster.member(2).start();
             cluster.member(1).awaitReady();
@@ -53,7 +53,7 @@ class LostDataIT {
         ManagedChannel channel = member.channel();
         try {
             KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .put(PutRequest.newBuilder().setKey(KEY).build());
         } finally {
             channel.shutdownNow();
@@ -64,7 +64,7 @@ class LostDataIT {
         ManagedChannel channel = member.channel();
         try {
             return KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .range(RangeRequest.newBuilder().setKey(KEY).build())
                     .getCount();
         } finally {

@@ -24,10 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** A member survives as many connections as its file descriptor limit, and serves new clients after they close. */
 @Timeout(120)
 class ManyConnectionsIT {
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int DESCRIPTORS = 512;
     /** The HTTP/2 preface with empty settings, after which a client may stay connected without requests. */
-    private static final byte[] BEGINNING = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(US_ASCII);
+    private static final byte[] HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(US_ASCII);
 
     @TempDir
     Path directory;
@@ -36,8 +36,8 @@ class ManyConnectionsIT {
 
     @Test
     void connectionsLeaveFileDescriptorsForLogAndState() throws Exception {
-        Program few = Binaries.metastore().withFileDescriptors(DESCRIPTORS);
-        try (ProcessMember member = new ProcessMember(few, directory.resolve("data")).start()) {
+        Program limited = Binaries.metastore().withFileDescriptors(DESCRIPTORS);
+        try (ProcessMember member = new ProcessMember(limited, directory.resolve("data")).start()) {
             ManagedChannel before = member.channel();
             put(before);
 
@@ -65,11 +65,11 @@ class ManyConnectionsIT {
         for (int i = 0; i < DESCRIPTORS; i++) {
             Socket socket = new Socket("127.0.0.1", port);
             sockets.add(socket);
-            socket.getOutputStream().write(BEGINNING);
+            socket.getOutputStream().write(HTTP2_PREFACE);
         }
         Eventually.await(
-                BOUND,
-                () -> "connections to port %d wait; the log ends:%n%s".formatted(port, member.logTail()),
+                TIMEOUT,
+                () -> "connections to port %d wait; log tail:%n%s".formatted(port, member.logTail()),
                 () -> member.logOfThisStart()
                         .lines()
                         .anyMatch(line -> line.contains("too many connections") && line.contains(":" + port)));
@@ -85,7 +85,7 @@ class ManyConnectionsIT {
     private static void put(ManagedChannel channel) {
         var unused = KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))
                         .setValue(ByteString.copyFrom(new byte[10_000]))
@@ -94,7 +94,7 @@ class ManyConnectionsIT {
 
     private static void defragment(ManagedChannel channel) {
         var unused = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .defragment(DefragmentRequest.getDefaultInstance());
     }
 }

@@ -11,20 +11,20 @@ import org.junit.jupiter.api.io.TempDir;
 /** Stops one of two members and restarts it on another peer port, as when a pod is rescheduled. */
 @Timeout(180)
 class MovedMemberIT {
-    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Test
     void memberServesFromItsNewAddressAndTheLogExplainsTheOutage(@TempDir Path directory) {
         try (ProcessCluster cluster = new ProcessCluster(Binaries.metastore(), directory, 2).start()) {
             ProcessMember staying = cluster.member(0);
             ProcessMember old = cluster.member(1);
-            Eventually.await(BOUND, staying::logTail, () -> staying.log()
+            Eventually.await(TIMEOUT, staying::logTail, () -> staying.log()
                     .contains("established TCP streaming connection with remote peer"));
             int beforeOutage = staying.log().length();
 
             assertThat(old.stop()).as("exit code after SIGTERM").isZero();
             Eventually.await(
-                    BOUND,
+                    TIMEOUT,
                     staying::logTail,
                     () -> staying.log().indexOf("Connection refused", beforeOutage) > 0
                             && staying.log().contains("lost leader"));

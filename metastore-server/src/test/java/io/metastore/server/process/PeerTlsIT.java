@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests three member processes that use peer TLS. */
 @Timeout(120)
 class PeerTlsIT {
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
     Path directory;
@@ -28,17 +28,17 @@ class PeerTlsIT {
     @Test
     void clusterWithPeerCertificatesSurvivesLossOfOneMember() throws Exception {
         TestCa ca = new TestCa(directory, "peers");
-        Issued shown = ca.issue("member");
+        Issued issued = ca.issue("member");
         try (ProcessCluster cluster = started(
-                "--peer-cert-file=" + shown.certificate(),
-                "--peer-key-file=" + shown.key(),
+                "--peer-cert-file=" + issued.certificate(),
+                "--peer-key-file=" + issued.key(),
                 "--peer-trusted-ca-file=" + ca.certificate(),
                 "--peer-client-cert-auth")) {
             eachWritesAndAllRead(cluster);
 
             ProcessMember lost = cluster.member(0);
             lost.kill();
-            Eventually.answer(BOUND, () -> put(cluster.member(1), "after"));
+            Eventually.answer(TIMEOUT, () -> put(cluster.member(1), "after"));
             lost.start();
 
             assertThat(value(lost, "after")).isEqualTo("v");
@@ -47,7 +47,7 @@ class PeerTlsIT {
 
     private ProcessCluster started(String... flags) {
         Program program = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
-        return ProcessCluster.securedForPeers(program.withFlags(flags), directory, 3)
+        return ProcessCluster.withPeerTls(program.withFlags(flags), directory, 3)
                 .start();
     }
 

@@ -52,7 +52,7 @@ abstract class PowerCutContract {
             Path data = disk.root().resolve("data");
             try (ProcessMember member = new ProcessMember(program, data, directory.resolve("member.log")).start()) {
                 CrashLoop loop = new CrashLoop(member, seed, true, new PowerCut(disk, member, syncBeforeLoad));
-                return new Outcome(survived(loop, cuts), loop.summary());
+                return new Outcome(findViolations(loop, cuts), loop.summary());
             }
         }
     }
@@ -72,7 +72,7 @@ abstract class PowerCutContract {
     }
 
     /** A failure to restart after the power cut also counts as data loss. */
-    private static List<Violation> survived(CrashLoop loop, int cuts) {
+    private static List<Violation> findViolations(CrashLoop loop, int cuts) {
         try {
             return loop.run(cuts);
         } catch (ProcessMember.NotReady lost) {

@@ -69,9 +69,9 @@ final class Probe implements AutoCloseable {
     }
 
     /** Returns the latency at the given quantile. */
-    long millis(double share) {
+    long millis(double quantile) {
         List<Long> sorted = List.copyOf(nanos).stream().sorted().toList();
-        return TimeUnit.NANOSECONDS.toMillis(sorted.get((int) (share * (sorted.size() - 1))));
+        return TimeUnit.NANOSECONDS.toMillis(sorted.get((int) (quantile * (sorted.size() - 1))));
     }
 
     List<String> failures() {

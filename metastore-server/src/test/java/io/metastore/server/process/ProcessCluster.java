@@ -27,8 +27,8 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     /** Creates a cluster with peer TLS, configured by the program's flags. */
-    static ProcessCluster securedForPeers(Program program, Path directory, int size) {
-        return new ProcessCluster(program, directory, size, (Consumer<ProcessMember>) ProcessMember::securedForPeers);
+    static ProcessCluster withPeerTls(Program program, Path directory, int size) {
+        return new ProcessCluster(program, directory, size, (Consumer<ProcessMember>) ProcessMember::withPeerTls);
     }
 
     private ProcessCluster(Program program, Path directory, int size, Consumer<ProcessMember> prepare) {

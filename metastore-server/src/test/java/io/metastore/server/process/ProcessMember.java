@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class ProcessMember implements AutoCloseable {
 
     private static final String READY = "ready to serve client requests";
-    private static final Duration START_BOUND = Duration.ofSeconds(60);
-    private static final Duration STOP_BOUND = Duration.ofSeconds(30);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
 
     static {
@@ -43,9 +43,9 @@ public final class ProcessMember implements AutoCloseable {
     private String name = "m1";
     private String initialCluster;
     private String clusterState = "new";
-    private long logged;
+    private long logOffsetAtStart;
     private String scheme = "http";
-    private boolean servesBoth;
+    private boolean tlsAndPlaintext;
     private String peerScheme = "http";
     private @Nullable Process process;
 
@@ -61,8 +61,8 @@ public final class ProcessMember implements AutoCloseable {
         this.initialCluster = name + "=" + peerUrl();
     }
 
-    ProcessMember named(String itsName) {
-        this.name = itsName;
+    ProcessMember named(String newName) {
+        this.name = newName;
         this.initialCluster = name + "=" + peerUrl();
         return this;
     }
@@ -99,13 +99,13 @@ public final class ProcessMember implements AutoCloseable {
     }
 
     /** Serves both TLS and plaintext on the client port, with the certificates in the program's flags. */
-    ProcessMember securedToo() {
-        servesBoth = true;
+    ProcessMember withTlsAndPlaintext() {
+        tlsAndPlaintext = true;
         return this;
     }
 
     /** Uses peer TLS, with the certificates in the program's flags. */
-    ProcessMember securedForPeers() {
+    ProcessMember withPeerTls() {
         this.peerScheme = "https";
         this.initialCluster = name + "=" + peerUrl();
         return this;
@@ -119,13 +119,13 @@ public final class ProcessMember implements AutoCloseable {
 
     /** Waits until the process that was launched serves. */
     public ProcessMember awaitReady() {
-        if (!Eventually.holds(START_BOUND, () -> logFrom(logged).contains(READY) || !isAlive())) {
+        if (!Eventually.holds(START_TIMEOUT, () -> logFrom(logOffsetAtStart).contains(READY) || !isAlive())) {
             throw new NotReady(
-                    "%s is not ready within %s; its log ends:%n%s".formatted(program.name(), START_BOUND, logTail()));
+                    "%s is not ready within %s; log tail:%n%s".formatted(program.name(), START_TIMEOUT, logTail()));
         }
         if (!isAlive()) {
             throw new NotReady("%s exited with %d before it was ready:%n%s"
-                    .formatted(program.name(), exitCode(), logFrom(logged)));
+                    .formatted(program.name(), exitCode(), logFrom(logOffsetAtStart)));
         }
         return this;
     }
@@ -144,32 +144,32 @@ public final class ProcessMember implements AutoCloseable {
     public String startRefused() {
         launch();
         Eventually.await(
-                START_BOUND,
-                () -> "%s exits; its log ends:%n%s".formatted(program.name(), logTail()),
-                () -> !isAlive() || logFrom(logged).contains(READY));
+                START_TIMEOUT,
+                () -> "%s exits; log tail:%n%s".formatted(program.name(), logTail()),
+                () -> !isAlive() || logFrom(logOffsetAtStart).contains(READY));
         if (isAlive()) {
             throw new AssertionError(
-                    "%s serves where it should refuse:%n%s".formatted(program.name(), logFrom(logged)));
+                    "%s started but should have refused to:%n%s".formatted(program.name(), logFrom(logOffsetAtStart)));
         }
         if (exitCode() == 0) {
-            throw new AssertionError("%s refused with exit code 0:%n%s".formatted(program.name(), logFrom(logged)));
+            throw new AssertionError("%s refused with exit code 0:%n%s".formatted(program.name(), logFrom(logOffsetAtStart)));
         }
-        return logFrom(logged);
+        return logFrom(logOffsetAtStart);
     }
 
     /** Sends SIGKILL. */
     public void kill() {
-        Process doomed = running();
-        doomed.destroyForcibly();
-        awaitExit(doomed);
+        Process target = running();
+        target.destroyForcibly();
+        awaitExit(target);
     }
 
     /** Sends SIGTERM, waits for the exit and returns the exit code. */
     public int stop() {
-        Process doomed = running();
-        doomed.destroy();
-        awaitExit(doomed);
-        return doomed.exitValue();
+        Process target = running();
+        target.destroy();
+        awaitExit(target);
+        return target.exitValue();
     }
 
     /** Sends SIGSTOP. The suspended process keeps its sockets and its file lock. */
@@ -250,7 +250,7 @@ public final class ProcessMember implements AutoCloseable {
 
     /** Returns the process's output since its last start. */
     public String logOfThisStart() {
-        return logFrom(logged);
+        return logFrom(logOffsetAtStart);
     }
 
     /** Returns the number of snapshots that MetaStore has logged since its last start. */
@@ -277,7 +277,7 @@ public final class ProcessMember implements AutoCloseable {
         if (isAlive()) {
             kill();
         }
-        if (program.name().equals(Binaries.OURS)) {
+        if (program.name().equals(Binaries.METASTORE)) {
             List<String> leaks = new ArrayList<>(Leaks.inLog(log()));
             if (logOfThisStart().contains(READY) && Files.isDirectory(dataDir)) {
                 leaks.addAll(Leaks.byMode(dataDir));
@@ -290,15 +290,15 @@ public final class ProcessMember implements AutoCloseable {
 
     /** Starts the process without waiting for it to become ready. */
     public void launch() {
-        logged = logSize();
+        logOffsetAtStart = logSize();
         if (isAlive()) {
-            throw new IllegalStateException(program.name() + " runs already, as " + pid());
+            throw new IllegalStateException(program.name() + " is already running with PID " + pid());
         }
         List<String> command = new ArrayList<>(program.command());
         command.addAll(List.of(
                 "--name=" + name,
                 "--data-dir=" + dataDir,
-                "--listen-client-urls=" + clientUrl() + (servesBoth ? ",https://" + endpoint() : ""),
+                "--listen-client-urls=" + clientUrl() + (tlsAndPlaintext ? ",https://" + endpoint() : ""),
                 "--advertise-client-urls=" + clientUrl(),
                 "--listen-peer-urls=" + peerScheme + "://127.0.0.1:" + peerPort,
                 "--initial-advertise-peer-urls=" + peerUrl(),
@@ -346,15 +346,15 @@ public final class ProcessMember implements AutoCloseable {
     }
 
     /** Waits for the process to exit by itself. Returns false on timeout. */
-    public boolean endsWithin(Duration bound) {
-        return Eventually.holds(bound, () -> !isAlive());
+    public boolean exitsWithin(Duration timeout) {
+        return Eventually.holds(timeout, () -> !isAlive());
     }
 
-    private void awaitExit(Process doomed) {
+    private void awaitExit(Process target) {
         try {
-            if (!doomed.waitFor(STOP_BOUND.toSeconds(), TimeUnit.SECONDS)) {
-                throw new AssertionError("%s (%d) did not end within %s:%n%s"
-                        .formatted(program.name(), doomed.pid(), STOP_BOUND, logTail()));
+            if (!target.waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                throw new AssertionError("%s (%d) did not exit within %s:%n%s"
+                        .formatted(program.name(), target.pid(), STOP_TIMEOUT, logTail()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

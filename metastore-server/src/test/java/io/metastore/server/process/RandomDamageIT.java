@@ -42,10 +42,10 @@ class RandomDamageIT {
 
     private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
     private static final int CASES = Integer.getInteger("damage.cases", 10);
-    private static final int WRITES_OF_A_LIFE = 250;
+    private static final int WRITES_PER_START = 250;
     private static final int KEYS = 150;
     private static final long LEASE = 7;
-    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
     /** The exit codes for a failed start and a fatal error, but not for a JVM crash. */
@@ -60,42 +60,42 @@ class RandomDamageIT {
 
     @Test
     void corruptionIsReportedOrHarmless(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws IOException {
-        System.out.printf("damage, seed %d, in %s%n", SEED, directory);
+        System.out.printf("corruption, seed %d, in %s%n", SEED, directory);
         Random random = new Random(SEED);
         Path data = directory.resolve("data");
         Path earlier = directory.resolve("earlier");
-        Path sound = directory.resolve("sound");
+        Path intact = directory.resolve("sound");
         Map<String, Map<Outcome, Integer>> outcomes = new TreeMap<>();
         List<String> wrong = new ArrayList<>();
         try (ProcessMember member = new ProcessMember(Binaries.metastore().withFlags("--snapshot-count=100"), data)) {
-            var unused = live(member, random, LEASE);
+            var unused = writeAndKill(member, random, LEASE);
             FileTrees.copy(data, earlier);
-            List<Object> had = live(member, random, LEASE + 1);
-            FileTrees.copy(data, sound);
-            putBack(sound, data);
-            assertThat(outcomeOfStart(member, had)).as("without damage").isEqualTo(Outcome.HARMLESS);
+            List<Object> expected = writeAndKill(member, random, LEASE + 1);
+            FileTrees.copy(data, intact);
+            restore(intact, data);
+            assertThat(outcomeOfStart(member, expected)).as("without corruption").isEqualTo(Outcome.HARMLESS);
             for (int i = 0; i < CASES; i++) {
-                putBack(sound, data);
-                FileDamage damage = FileDamage.inflict(data, earlier, random);
+                restore(intact, data);
+                FileCorruption corruption = FileCorruption.apply(data, earlier, random);
 
-                Outcome outcome = outcomeOfStart(member, had);
+                Outcome outcome = outcomeOfStart(member, expected);
 
                 String line = "case %d, %s: %s %s"
-                        .formatted(i, damage, outcome, outcome == Outcome.HARMLESS ? "" : lastWords(member));
+                        .formatted(i, corruption, outcome, outcome == Outcome.HARMLESS ? "" : lastError(member));
                 System.out.printf("%.400s%n", line);
-                outcomes.computeIfAbsent(damage.part().name(), any -> new TreeMap<>())
+                outcomes.computeIfAbsent(corruption.group().name(), any -> new TreeMap<>())
                         .merge(outcome, 1, Integer::sum);
                 if (outcome == Outcome.WRONG) {
                     wrong.add(line);
                 }
             }
         }
-        System.out.printf("damage, seed %d: %d cases, wrong: %d%n", SEED, CASES, wrong.size());
-        outcomes.forEach((part, counts) -> System.out.printf("  %-16s %s%n", part, counts));
+        System.out.printf("corruption, seed %d: %d cases, wrong: %d%n", SEED, CASES, wrong.size());
+        outcomes.forEach((group, counts) -> System.out.printf("  %-16s %s%n", group, counts));
         assertThat(wrong).isEmpty();
     }
 
-    private static void putBack(Path copy, Path data) throws IOException {
+    private static void restore(Path copy, Path data) throws IOException {
         FileTrees.delete(data);
         FileTrees.copy(copy, data);
     }
@@ -104,20 +104,20 @@ class RandomDamageIT {
      * Starts the member, writes, and kills it once the log has recorded its synced position. Returns the store's
      * contents.
      */
-    private static List<Object> live(ProcessMember member, Random random, long lease) {
+    private static List<Object> writeAndKill(ProcessMember member, Random random, long lease) {
         ManagedChannel channel = member.start().channel();
         try {
             var unusedLease = LeaseGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .leaseGrant(LeaseGrantRequest.newBuilder()
                             .setID(lease)
                             .setTTL(1_000_000)
                             .build());
-            for (int i = 0; i < WRITES_OF_A_LIFE; i++) {
+            for (int i = 0; i < WRITES_PER_START; i++) {
                 byte[] value = new byte[random.nextInt(2_000)];
                 random.nextBytes(value);
                 var unused = KVGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                        .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                         .put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k" + random.nextInt(KEYS)))
                                 .setValue(ByteString.copyFrom(value))
@@ -127,9 +127,9 @@ class RandomDamageIT {
             List<Object> content = contentOf(channel);
             // Until the log records its synced position, a corrupt last write looks like a torn write.
             Eventually.await(
-                    BOUND,
-                    () -> "the member's files are at rest",
-                    () -> FileTrees.isAtRest(member.dataDir().resolve("member/raft"), Duration.ofSeconds(2)));
+                    TIMEOUT,
+                    () -> "the member's files stop changing",
+                    () -> FileTrees.isUnmodifiedFor(member.dataDir().resolve("member/raft"), Duration.ofSeconds(2)));
             return content;
         } finally {
             channel.shutdownNow();
@@ -137,34 +137,34 @@ class RandomDamageIT {
         }
     }
 
-    private static Outcome outcomeOfStart(ProcessMember member, List<Object> had) {
+    private static Outcome outcomeOfStart(ProcessMember member, List<Object> expected) {
         try {
             member.start();
         } catch (ProcessMember.NotReady notReady) {
-            return endOf(member, Outcome.REFUSED);
+            return outcomeOfExit(member, Outcome.REFUSED);
         }
         ManagedChannel channel = member.channel();
         try {
-            boolean same = contentOf(channel).equals(had);
+            boolean same = contentOf(channel).equals(expected);
             member.kill();
             return same ? Outcome.HARMLESS : Outcome.WRONG;
-        } catch (StatusRuntimeException noAnswer) {
-            var unused = member.endsWithin(BOUND);
-            return endOf(member, Outcome.STOPPED);
+        } catch (StatusRuntimeException noResponse) {
+            var unused = member.exitsWithin(TIMEOUT);
+            return outcomeOfExit(member, Outcome.STOPPED);
         } finally {
             channel.shutdownNow();
         }
     }
 
-    private static Outcome endOf(ProcessMember member, Outcome reported) {
+    private static Outcome outcomeOfExit(ProcessMember member, Outcome reported) {
         if (member.isAlive()) {
             member.kill();
         }
-        return EXIT_CODES.contains(member.exitCode()) && !lastWords(member).isEmpty() ? reported : Outcome.WRONG;
+        return EXIT_CODES.contains(member.exitCode()) && !lastError(member).isEmpty() ? reported : Outcome.WRONG;
     }
 
     /** Returns the last log line that reports a problem. */
-    private static String lastWords(ProcessMember member) {
+    private static String lastError(ProcessMember member) {
         return member.logOfThisStart()
                 .lines()
                 .filter(line -> line.matches("\\{\"level\":\"(error|fatal)\".*|metastore: .*"))
@@ -175,14 +175,14 @@ class RandomDamageIT {
     /** The newest revision, all keys, the hash of all their versions, and the leases. */
     private static List<Object> contentOf(ManagedChannel channel) {
         RangeResponse keys = KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .range(RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).build());
         int hash = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .hashKV(HashKVRequest.getDefaultInstance())
                 .getHash();
         var leases = LeaseGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
                 .getLeasesList();
         return List.of(keys.getHeader().getRevision(), keys.getCount(), keys.getKvsList(), hash, Set.copyOf(leases));

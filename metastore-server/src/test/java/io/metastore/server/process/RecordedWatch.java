@@ -94,16 +94,16 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
     }
 
     /** Waits until a progress notification confirms that all events up to the revision have arrived. */
-    public void awaitRevision(long revision, Duration bound) {
-        if (!reaches(revision, bound)) {
+    public void awaitRevision(long revision, Duration timeout) {
+        if (!reaches(revision, timeout)) {
             throw new AssertionError(
-                    "not within %s: a watch is told of everything up to revision %d".formatted(bound, revision));
+                    "not within %s: a watch receives all events up to revision %d".formatted(timeout, revision));
         }
     }
 
     /** Waits for all events up to the revision. Returns false on timeout. */
-    public boolean reaches(long revision, Duration bound) {
-        return Eventually.holds(bound, () -> {
+    public boolean reaches(long revision, Duration timeout) {
+        return Eventually.holds(timeout, () -> {
             requestProgress();
             return bookmark() >= revision;
         });
@@ -125,7 +125,7 @@ public final class RecordedWatch implements ClientResponseObserver<WatchRequest,
     }
 
     public void close() {
-        stream.cancel("seen enough", null);
+        stream.cancel("closed by the test", null);
     }
 
     private synchronized long bookmark() {

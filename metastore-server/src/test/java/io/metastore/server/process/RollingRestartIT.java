@@ -48,20 +48,20 @@ class RollingRestartIT {
     private static final int CLIENTS = 6;
     private static final int PUTS_PER_TXN = 100;
     private static final int TXNS_IN_FLIGHT = 16;
-    private static final Duration BOUND = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long CALL_SECONDS = 15;
-    private static final long AFTER_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final AtomicLong answered = new AtomicLong();
+    private final AtomicLong completed = new AtomicLong();
     private final Map<String, AtomicLong> retried = new ConcurrentHashMap<>();
     private final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean stopped = new AtomicBoolean();
 
     @Test
     void clientsAreServedDuringRollingRestart(@TempDir Path directory) throws Exception {
         Program program = Binaries.metastore();
         String release = System.getProperty("restart.from");
-        Program initial = release == null ? program : Program.of(Binaries.OURS, Path.of(release));
+        Program initial = release == null ? program : Program.of(Binaries.METASTORE, Path.of(release));
         try (ProcessCluster cluster = new ProcessCluster(initial, directory, 3).start()) {
             fill(cluster.member(0));
             List<Thread> clients = new ArrayList<>();
@@ -73,33 +73,33 @@ class RollingRestartIT {
             }
             try {
                 for (ProcessMember member : cluster.members()) {
-                    awaitAnswers(200);
+                    awaitResponses(200);
                     assertThat(member.stop()).isIn(release == null ? List.of(0) : List.of(0, 143));
-                    awaitAnswers(200);
+                    awaitResponses(200);
                     long started = System.nanoTime();
                     member.runBy(program).start();
                     System.out.printf(
                             "%s serves %d keys again after %.1f s%n",
                             member.memberName(), KEYS, (System.nanoTime() - started) / 1e9);
-                    long keys = Eventually.answer(BOUND, () -> countKeys(member));
+                    long keys = Eventually.answer(TIMEOUT, () -> countKeys(member));
                     assertThat(keys).isEqualTo(KEYS);
                 }
-                awaitAnswers(200);
+                awaitResponses(200);
             } finally {
-                over.set(true);
+                stopped.set(true);
                 for (Thread client : clients) {
                     client.join();
                 }
             }
-            System.out.printf("%d calls answered, tried again: %s%n", answered.get(), retried);
+            System.out.printf("%d calls completed, retried: %s%n", completed.get(), retried);
             assertThat(failures).isEmpty();
             awaitEqualHashes(cluster);
         }
     }
 
-    private void awaitAnswers(long more) {
-        long wanted = answered.get() + more;
-        Eventually.await(BOUND, () -> "clients are served", () -> answered.get() >= wanted || !failures.isEmpty());
+    private void awaitResponses(long more) {
+        long wanted = completed.get() + more;
+        Eventually.await(TIMEOUT, () -> "clients are served", () -> completed.get() >= wanted || !failures.isEmpty());
         assertThat(failures).isEmpty();
     }
 
@@ -161,13 +161,13 @@ class RollingRestartIT {
     }
 
     private static void awaitEqualHashes(ProcessCluster cluster) {
-        Eventually.await(BOUND, () -> "all members hold the same", () -> {
+        Eventually.await(TIMEOUT, () -> "all members have the same hash", () -> {
             List<HashKVResponse> hashes = new ArrayList<>();
             for (ProcessMember member : cluster.members()) {
                 ManagedChannel channel = member.channel();
                 try {
                     hashes.add(MaintenanceGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                             .hashKV(HashKVRequest.getDefaultInstance()));
                 } finally {
                     channel.shutdownNow();
@@ -204,7 +204,7 @@ class RollingRestartIT {
 
         void run() {
             try {
-                while (!over.get() && failures.isEmpty()) {
+                while (!stopped.get() && failures.isEmpty()) {
                     int key = random.nextInt(KEYS / CLIENTS) * CLIENTS + number;
                     if (random.nextBoolean()) {
                         write(key);
@@ -226,23 +226,23 @@ class RollingRestartIT {
         }
 
         private void read(int key) {
-            long least = written.getOrDefault(key, 0L);
+            long acknowledged = written.getOrDefault(key, 0L);
             KeyValue found = call(stub -> stub.range(RangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8(key(key)))
                             .build()))
                     .getKvs(0);
             long seen = Long.parseLong(found.getValue().substring(0, 16).toStringUtf8());
-            assertThat(seen).as(key(key)).isGreaterThanOrEqualTo(least);
+            assertThat(seen).as(key(key)).isGreaterThanOrEqualTo(acknowledged);
         }
 
         private <T> T call(Function<KVGrpc.KVBlockingStub, T> request) {
-            long limit = System.nanoTime() + BOUND.toNanos();
+            long limit = System.nanoTime() + TIMEOUT.toNanos();
             while (true) {
                 try {
-                    T answer = request.apply(KVGrpc.newBlockingStub(channels.get(member))
+                    T response = request.apply(KVGrpc.newBlockingStub(channels.get(member))
                             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS));
-                    answered.incrementAndGet();
-                    return answer;
+                    completed.incrementAndGet();
+                    return response;
                 } catch (StatusRuntimeException failed) {
                     if (failed.getStatus().getCode() != Status.Code.UNAVAILABLE || System.nanoTime() > limit) {
                         throw failed;
@@ -251,7 +251,7 @@ class RollingRestartIT {
                             .incrementAndGet();
                     member = (member + 1) % channels.size();
                     // Back off to avoid spinning on a stopped member.
-                    LockSupport.parkNanos(AFTER_FAILURE_NANOS);
+                    LockSupport.parkNanos(BACKOFF_NANOS);
                 }
             }
         }

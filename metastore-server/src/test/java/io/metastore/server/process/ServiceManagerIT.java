@@ -61,7 +61,7 @@ class ServiceManagerIT {
         }
     }
 
-    private void assertNotifies(String bound, String named) throws InterruptedException {
+    private void assertNotifies(String bindAddress, String notifySocket) throws InterruptedException {
         Channel listener = new Bootstrap()
                 .group(loop)
                 .channel(EpollDomainDatagramChannel.class)
@@ -71,10 +71,10 @@ class ServiceManagerIT {
                         notifications.add(packet.content().toString(UTF_8));
                     }
                 })
-                .bind(new DomainSocketAddress(bound))
+                .bind(new DomainSocketAddress(bindAddress))
                 .sync()
                 .channel();
-        Program program = Binaries.metastore().withEnvironment("NOTIFY_SOCKET", named);
+        Program program = Binaries.metastore().withEnvironment("NOTIFY_SOCKET", notifySocket);
         try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start()) {
             assertThat(notifications.poll(20, TimeUnit.SECONDS)).isEqualTo("READY=1");
 

@@ -53,9 +53,9 @@ class SlowWatcherIT {
     private static final int PUTS = Integer.getInteger("slow.watcher.puts", 100_000);
     private static final ByteString VALUE = ByteString.copyFrom(new byte[2_000]);
     /** The most memory that the member may use for the slow watcher's 200 MB of unread events. */
-    private static final long BOUND_BYTES = 64 << 20;
+    private static final long MAX_GROWTH_BYTES = 64 << 20;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -73,7 +73,7 @@ class SlowWatcherIT {
     }
 
     @AfterEach
-    void end() {
+    void tearDown() {
         channels.forEach(ManagedChannel::shutdownNow);
         if (member != null) {
             member.close();
@@ -94,27 +94,27 @@ class SlowWatcherIT {
 
         Reader slow = new Reader(false);
         slow.open(channels.get(CHANNELS), ByteString.copyFromUtf8("w/"), ByteString.copyFromUtf8("w0"));
-        healthy.forEach(Reader::forget);
-        Load with = write(12);
-        awaitAll(healthy, with);
+        healthy.forEach(Reader::resetCount);
+        Load withSlowWatcher = write(12);
+        awaitAll(healthy, withSlowWatcher);
         long residentAfter = residentBytes();
 
         assertThat(slow.events()).as("events that the slow watcher has read").isZero();
         System.out.printf(
-                "slow watcher: %.0f puts/s before, %.0f beside it; resident %d MiB before, %d beside it, unread %d MiB%n",
-                before.perSecond(), with.perSecond(), residentBefore >> 20, residentAfter >> 20, with.bytes() >> 20);
-        assertThat(residentAfter - residentBefore).as("more memory").isLessThan(BOUND_BYTES);
+                "slow watcher: %.0f puts/s before, %.0f with it; resident %d MiB before, %d with it, unread %d MiB%n",
+                before.perSecond(), withSlowWatcher.perSecond(), residentBefore >> 20, residentAfter >> 20, withSlowWatcher.bytes() >> 20);
+        assertThat(residentAfter - residentBefore).as("resident memory growth").isLessThan(MAX_GROWTH_BYTES);
 
         slow.read();
         Eventually.await(
-                PATIENCE,
+                TIMEOUT,
                 () -> "the slow watcher gets %d events, has %d".formatted(PUTS, slow.events()),
                 () -> slow.events() == PUTS);
-        assertThat(slow.breach()).isNull();
-        assertThat(slow.last()).isEqualTo(with.lastRevision());
+        assertThat(slow.violation()).isNull();
+        assertThat(slow.last()).isEqualTo(withSlowWatcher.lastRevision());
     }
 
-    private record Load(long[] putsOfKey, long lastRevision, double perSecond) {
+    private record Load(long[] putsPerKey, long lastRevision, double perSecond) {
         long bytes() {
             return (long) PUTS * VALUE.size();
         }
@@ -123,7 +123,7 @@ class SlowWatcherIT {
     /** Puts random keys and counts the events that each key's watcher must receive. */
     private Load write(long seed) throws InterruptedException {
         Random random = new Random(seed);
-        long[] putsOfKey = new long[HEALTHY];
+        long[] putsPerKey = new long[HEALTHY];
         Semaphore permits = new Semaphore(IN_FLIGHT);
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         AtomicReference<Long> last = new AtomicReference<>(0L);
@@ -131,7 +131,7 @@ class SlowWatcherIT {
         for (int i = 0; i < PUTS; i++) {
             permits.acquire();
             int number = random.nextInt(HEALTHY);
-            putsOfKey[number]++;
+            putsPerKey[number]++;
             PutRequest put =
                     PutRequest.newBuilder().setKey(key(number)).setValue(VALUE).build();
             Futures.addCallback(
@@ -144,8 +144,8 @@ class SlowWatcherIT {
                         }
 
                         @Override
-                        public void onFailure(Throwable why) {
-                            failure.set(why);
+                        public void onFailure(Throwable cause) {
+                            failure.set(cause);
                             permits.release();
                         }
                     },
@@ -153,18 +153,18 @@ class SlowWatcherIT {
         }
         permits.acquire(IN_FLIGHT);
         assertThat(failure.get()).as("failed put").isNull();
-        return new Load(putsOfKey, last.get(), PUTS / ((System.nanoTime() - start) / 1e9));
+        return new Load(putsPerKey, last.get(), PUTS / ((System.nanoTime() - start) / 1e9));
     }
 
     private static void awaitAll(List<Reader> readers, Load load) {
         for (int i = 0; i < readers.size(); i++) {
             Reader reader = readers.get(i);
-            long wanted = load.putsOfKey()[i];
+            long wanted = load.putsPerKey()[i];
             Eventually.await(
-                    PATIENCE,
+                    TIMEOUT,
                     () -> "a healthy watcher gets %d events, has %d".formatted(wanted, reader.events()),
                     () -> reader.events() == wanted);
-            assertThat(reader.breach()).isNull();
+            assertThat(reader.violation()).isNull();
         }
     }
 
@@ -188,7 +188,7 @@ class SlowWatcherIT {
         private boolean created;
         private long events;
         private long last;
-        private @Nullable String breach;
+        private @Nullable String violation;
 
         Reader(boolean reads) {
             this.reads = reads;
@@ -201,7 +201,7 @@ class SlowWatcherIT {
                             .setCreateRequest(
                                     WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd))
                             .build());
-            Eventually.await(PATIENCE, () -> "watch is created", this::isCreated);
+            Eventually.await(TIMEOUT, () -> "watch is created", this::isCreated);
         }
 
         @Override
@@ -227,12 +227,12 @@ class SlowWatcherIT {
         public synchronized void onNext(WatchResponse response) {
             created |= response.getCreated();
             if (response.getCanceled()) {
-                breach = "cancelled: " + response.getCancelReason();
+                violation = "cancelled: " + response.getCancelReason();
             }
             for (Event event : response.getEventsList()) {
                 long revision = event.getKv().getModRevision();
                 if (revision <= last) {
-                    breach = "revision %d after %d".formatted(revision, last);
+                    violation = "revision %d after %d".formatted(revision, last);
                 }
                 last = revision;
                 events++;
@@ -240,16 +240,16 @@ class SlowWatcherIT {
         }
 
         @Override
-        public synchronized void onError(Throwable why) {
-            breach = "the stream failed: " + why;
+        public synchronized void onError(Throwable cause) {
+            violation = "the stream failed: " + cause;
         }
 
         @Override
         public synchronized void onCompleted() {
-            breach = "the stream ended";
+            violation = "the stream ended";
         }
 
-        synchronized void forget() {
+        synchronized void resetCount() {
             events = 0;
         }
 
@@ -265,8 +265,8 @@ class SlowWatcherIT {
             return last;
         }
 
-        synchronized @Nullable String breach() {
-            return breach;
+        synchronized @Nullable String violation() {
+            return violation;
         }
     }
 }

@@ -62,7 +62,7 @@ class SnapshotIT {
 
     /** The exit code and output of a command. */
     private record Run(int exitCode, String out, String err) {
-        /** Returns the last line, which holds the error message. */
+        /** Returns the first error line. */
         String error() {
             return err.lines()
                     .filter(line -> line.startsWith("Error: "))
@@ -90,10 +90,10 @@ class SnapshotIT {
             assertThat(saved.out()).contains("Server version 3.7.0");
         }
         for (String format : List.of("json", "table")) {
-            Run etcds = run(Binaries.etcdutl(), "snapshot", "status", snapshot.toString(), "-w", format);
+            Run reference = run(Binaries.etcdutl(), "snapshot", "status", snapshot.toString(), "-w", format);
             Run ours = run(launcher(), "snapshot", "status", snapshot.toString(), "-w", format);
-            assertThat(etcds.exitCode()).as(etcds.err()).isZero();
-            assertThat(ours.out()).isEqualTo(etcds.out());
+            assertThat(reference.exitCode()).as(reference.err()).isZero();
+            assertThat(ours.out()).isEqualTo(reference.out());
         }
         for (String target : List.of("etcd", "metastore")) {
             try (ProcessMember member = member(program(target), "in-" + target)) {
@@ -103,7 +103,7 @@ class SnapshotIT {
                 member.start();
 
                 assertThat(contents(member)).as("from %s to %s", source, target).isEqualTo(before);
-                assertGoesOn(member);
+                assertAcceptsPutAndCompaction(member);
                 if (target.equals("metastore")) {
                     put(member, "later");
                     member.kill();
@@ -115,7 +115,7 @@ class SnapshotIT {
     }
 
     /** Compaction removes most records from the restored file's pages and causes the pages to be merged. */
-    private static void assertGoesOn(ProcessMember member) {
+    private static void assertAcceptsPutAndCompaction(ProcessMember member) {
         put(member, "k0");
         long live = count(member);
         long revision = revision(member);
@@ -170,7 +170,7 @@ class SnapshotIT {
             for (ProcessMember member : cluster.members()) {
                 assertThat(contents(member)).as(member.memberName()).isEqualTo(before);
             }
-            assertGoesOn(cluster.member(0));
+            assertAcceptsPutAndCompaction(cluster.member(0));
         }
     }
 
@@ -208,8 +208,8 @@ class SnapshotIT {
 
                 member.start();
 
-                assertThat(revision(member)).as("behind %s", target).isEqualTo(before + 1001);
-                assertThat(count(member)).as("behind %s", target).isEqualTo(3);
+                assertThat(revision(member)).as("restored from %s", target).isEqualTo(before + 1001);
+                assertThat(count(member)).as("restored from %s", target).isEqualTo(3);
             }
         }
     }
@@ -265,11 +265,11 @@ class SnapshotIT {
             List<String> command = new ArrayList<>(List.of("snapshot"));
             command.addAll(arguments);
             String[] all = command.toArray(String[]::new);
-            Run etcds = run(Binaries.etcdutl(), all);
+            Run reference = run(Binaries.etcdutl(), all);
             run(Path.of("/bin/rm"), "-rf", free.toString()); // etcdutl leaves partial output
             Run ours = run(launcher(), all);
-            assertThat(ours.error()).as("%s", arguments).isEqualTo(etcds.error());
-            assertThat(ours.exitCode()).as("%s", arguments).isEqualTo(etcds.exitCode());
+            assertThat(ours.error()).as("%s", arguments).isEqualTo(reference.error());
+            assertThat(ours.exitCode()).as("%s", arguments).isEqualTo(reference.exitCode());
             assertThat(free).doesNotExist();
         }
     }
@@ -478,7 +478,7 @@ class SnapshotIT {
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())
                 .start();
-        assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s ends", command).isTrue();
+        assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s exits", command).isTrue();
         return new Run(
                 process.exitValue(),
                 Files.readString(out, StandardCharsets.UTF_8),

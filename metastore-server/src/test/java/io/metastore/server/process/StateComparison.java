@@ -26,18 +26,18 @@ import java.util.concurrent.TimeUnit;
 /** Compares an idle member's keys, hash of all revisions and lease attachments with a complete history. */
 public final class StateComparison {
 
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
 
-    private final String when;
+    private final String label;
     private final ManagedChannel channel;
     private final EventLog log;
     private final List<Violation> violations = new ArrayList<>();
     private long compactRevision = -1;
 
     /** The comparison reads the member's local state through the channel. */
-    public StateComparison(String when, ManagedChannel channel, EventLog log) {
-        this.when = when;
+    public StateComparison(String label, ManagedChannel channel, EventLog log) {
+        this.label = label;
         this.channel = channel;
         this.log = log;
     }
@@ -58,7 +58,7 @@ public final class StateComparison {
     private void compareKeys() {
         RangeResponse all = KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .range(RangeRequest.newBuilder()
                         .setKey(ZERO)
                         .setRangeEnd(ZERO)
@@ -66,7 +66,7 @@ public final class StateComparison {
                         .build());
         List<KeyValue> expected = new ArrayList<>(alive().values());
         if (!expected.equals(all.getKvsList()) || all.getHeader().getRevision() != log.lastRevision()) {
-            differs("the store holds %d keys at revision %d, its own history says %d at %d"
+            differs("the store holds %d keys at revision %d, but its history implies %d at %d"
                     .formatted(all.getCount(), all.getHeader().getRevision(), expected.size(), log.lastRevision()));
         }
     }
@@ -87,7 +87,7 @@ public final class StateComparison {
 
     private void compareHash() {
         HashKVResponse hash = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .hashKV(HashKVRequest.getDefaultInstance());
         compactRevision = hash.getCompactRevision();
         int expected = ModelHash.of(log, compactRevision);
@@ -103,7 +103,7 @@ public final class StateComparison {
 
     private void compareLease(long id) {
         List<ByteString> attached = LeaseGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
                         .setID(id)
                         .setKeys(true)
@@ -123,6 +123,6 @@ public final class StateComparison {
     }
 
     private void differs(String detail) {
-        violations.add(new Violation(Violation.Rule.ANSWER_IS_TRUE, when + " " + detail));
+        violations.add(new Violation(Violation.Rule.ANSWER_IS_TRUE, label + " " + detail));
     }
 }

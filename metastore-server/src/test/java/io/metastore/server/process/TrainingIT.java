@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class TrainingIT {
 
-    private static final String FROM_FILE = "shared objects file";
+    private static final String FROM_ARCHIVE = "shared objects file";
 
     @TempDir
     Path directory;
@@ -32,7 +32,7 @@ class TrainingIT {
     void laterStartsUseClassArchiveUntilProgramChanges() throws Exception {
         Path home = directory.resolve("metastore");
         copy(Path.of(Binaries.metastore().command().get(0)).resolveSibling("..").normalize(), home);
-        assertThat(classesFromFile(home, "untrained")).isEmpty();
+        assertThat(classesFromArchive(home, "untrained")).isEmpty();
 
         ProcessBuilder train = new ProcessBuilder(home.resolve("bin/metastore").toString(), "train")
                 .redirectErrorStream(true)
@@ -46,31 +46,31 @@ class TrainingIT {
                 .isZero();
         assertThat(Files.readString(directory.resolve("train.log"))).doesNotContain("sun.misc.Unsafe");
 
-        assertThat(classesFromFile(home, "trained"))
+        assertThat(classesFromArchive(home, "trained"))
                 .hasSizeGreaterThan(500)
                 // The archive also includes classes that are loaded before the member starts.
                 .anyMatch(line -> line.contains(" io.metastore.server.logging.LogSetup "))
                 .anyMatch(line -> line.contains(" io.metastore.server.audit.AuditPages "));
-        assertThat(classesFromFile(home, "watched", Failpoint.javaOption(directory)))
+        assertThat(classesFromArchive(home, "watched", Failpoint.javaOption(directory)))
                 .as("with an agent")
                 .hasSizeGreaterThan(500);
         assertThat(classesOfStartWithTls(home))
                 .filteredOn(line ->
                         line.contains(" org.bouncycastle.") || line.contains(" io.metastore.server.tls.ServerTls "))
-                .as("what makes and shows a certificate")
+                .as("certificate generation and TLS classes")
                 .hasSizeGreaterThan(10)
-                .allMatch(line -> line.contains(FROM_FILE));
+                .allMatch(line -> line.contains(FROM_ARCHIVE));
         try (Stream<Path> jars = Files.list(home.resolve("lib"))) {
             Path jar = jars.filter(file -> file.toString().endsWith(".jar"))
                     .findFirst()
                     .orElseThrow();
             Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(60)));
         }
-        assertThat(classesFromFile(home, "changed")).isEmpty();
+        assertThat(classesFromArchive(home, "changed")).isEmpty();
     }
 
     /** Returns the classes that a start loads from the archive, except the JDK's, which have a default archive. */
-    private List<String> classesFromFile(Path home, String name, String... options) throws IOException {
+    private List<String> classesFromArchive(Path home, String name, String... options) throws IOException {
         Path classes = directory.resolve(name + ".classes");
         Program program = Program.of("metastore", home.resolve("bin/etcd"))
                 .withFlags("--audit-log=" + directory.resolve(name + ".audit"))
@@ -83,7 +83,7 @@ class TrainingIT {
             List<String> ours =
                     lines.filter(line -> line.contains(" io.metastore.")).toList();
             assertThat(ours).isNotEmpty();
-            return ours.stream().filter(line -> line.contains(FROM_FILE)).toList();
+            return ours.stream().filter(line -> line.contains(FROM_ARCHIVE)).toList();
         }
     }
 

@@ -80,10 +80,10 @@ public final class Workload {
     }
 
     private PutRequest put(ByteString key, String id, int number) {
-        String filling = "x".repeat(random.nextInt(20) == 0 ? random.nextInt(20_000) : random.nextInt(200));
+        String padding = "x".repeat(random.nextInt(20) == 0 ? random.nextInt(20_000) : random.nextInt(200));
         return PutRequest.newBuilder()
                 .setKey(key)
-                .setValue(ByteString.copyFromUtf8(id + "." + number + filling))
+                .setValue(ByteString.copyFromUtf8(id + "." + number + padding))
                 .setPrevKv(random.nextInt(3) == 0)
                 .setLease(random.nextInt(4) == 0 ? 1 + random.nextInt(LEASES) : 0)
                 .build();

@@ -1,21 +1,21 @@
 package io.metastore.server.process.failpoints;
 
-import static io.metastore.server.process.failpoints.Occasion.ADDS_MEMBER;
-import static io.metastore.server.process.failpoints.Occasion.DEFRAGMENTS;
-import static io.metastore.server.process.failpoints.Occasion.GETS_SNAPSHOT;
-import static io.metastore.server.process.failpoints.Occasion.HANDS_OVER;
-import static io.metastore.server.process.failpoints.Occasion.JOINS;
-import static io.metastore.server.process.failpoints.Occasion.LEADS;
-import static io.metastore.server.process.failpoints.Occasion.RESTARTS;
-import static io.metastore.server.process.failpoints.Occasion.SENDS_BACKUP;
-import static io.metastore.server.process.failpoints.Occasion.SENDS_SNAPSHOT;
-import static io.metastore.server.process.failpoints.Occasion.SERVES;
-import static io.metastore.server.process.failpoints.Occasion.TAKES_THE_LEAD;
-import static io.metastore.server.process.failpoints.Occasion.WAS_DEPOSED;
-import static io.metastore.server.process.failpoints.Place.after;
-import static io.metastore.server.process.failpoints.Place.before;
-import static io.metastore.server.process.failpoints.Place.entry;
-import static io.metastore.server.process.failpoints.Place.exit;
+import static io.metastore.server.process.failpoints.Trigger.ADDS_MEMBER;
+import static io.metastore.server.process.failpoints.Trigger.DEFRAGMENTS;
+import static io.metastore.server.process.failpoints.Trigger.GETS_SNAPSHOT;
+import static io.metastore.server.process.failpoints.Trigger.TRANSFERS_LEADERSHIP;
+import static io.metastore.server.process.failpoints.Trigger.JOINS;
+import static io.metastore.server.process.failpoints.Trigger.LEADS;
+import static io.metastore.server.process.failpoints.Trigger.RESTARTS;
+import static io.metastore.server.process.failpoints.Trigger.SENDS_BACKUP;
+import static io.metastore.server.process.failpoints.Trigger.SENDS_SNAPSHOT;
+import static io.metastore.server.process.failpoints.Trigger.SERVES;
+import static io.metastore.server.process.failpoints.Trigger.BECOMES_LEADER;
+import static io.metastore.server.process.failpoints.Trigger.WAS_DEPOSED;
+import static io.metastore.server.process.failpoints.CodeLocation.after;
+import static io.metastore.server.process.failpoints.CodeLocation.before;
+import static io.metastore.server.process.failpoints.CodeLocation.entry;
+import static io.metastore.server.process.failpoints.CodeLocation.exit;
 
 import io.metastore.server.process.weaving.WovenJar;
 import java.io.IOException;
@@ -49,11 +49,11 @@ public enum Failpoint {
     LOG_RESET(GETS_SNAPSHOT, after("io.metastore.raft.log.SegmentedLog", "resetTo", "control")),
 
     // Elections
-    VOTE_TO_BE_WRITTEN(TAKES_THE_LEAD, entry("io.metastore.raft.internal.storage.Vote", "write")),
-    VOTE_TO_BE_RENAMED(TAKES_THE_LEAD, before("io.metastore.raft.internal.storage.Vote", "write", "move")),
-    VOTE_WRITTEN(TAKES_THE_LEAD, exit("io.metastore.raft.internal.storage.Vote", "write")),
-    ELECTED_WITHOUT_AN_ENTRY(TAKES_THE_LEAD, before("com.alipay.sofa.jraft.core.NodeImpl", "becomeLeader", "flush")),
-    LEAD_GIVEN_UP(HANDS_OVER, exit("io.metastore.raft.internal.node.ApplyLoop", "onLeaderStop")),
+    VOTE_TO_BE_WRITTEN(BECOMES_LEADER, entry("io.metastore.raft.internal.storage.Vote", "write")),
+    VOTE_TO_BE_RENAMED(BECOMES_LEADER, before("io.metastore.raft.internal.storage.Vote", "write", "move")),
+    VOTE_WRITTEN(BECOMES_LEADER, exit("io.metastore.raft.internal.storage.Vote", "write")),
+    ELECTED_WITHOUT_AN_ENTRY(BECOMES_LEADER, before("com.alipay.sofa.jraft.core.NodeImpl", "becomeLeader", "flush")),
+    LEAD_GIVEN_UP(TRANSFERS_LEADERSHIP, exit("io.metastore.raft.internal.node.ApplyLoop", "onLeaderStop")),
 
     // Reads
     READ_INDEX_FOUND(SERVES, before("io.metastore.raft.ReadBarrier", "found", "passReached")),
@@ -95,7 +95,7 @@ public enum Failpoint {
     WATCHER_UP_TO_DATE(RESTARTS, entry("io.metastore.storage.watch.Lane", "join")),
 
     // Leases
-    LEASES_PROMOTED(TAKES_THE_LEAD, after("io.metastore.server.lease.LeaseKeeper", "countIfLeading", "promote")),
+    LEASES_PROMOTED(BECOMES_LEADER, after("io.metastore.server.lease.LeaseKeeper", "countIfLeading", "promote")),
     LEASE_RENEWED(LEADS, after("io.metastore.server.lease.LeaseKeeper", "renewAsLeader", "renew")),
     EXPIRY_TO_BE_PROPOSED(LEADS, entry("io.metastore.server.lease.LeaseKeeper", "proposeEnd")),
 
@@ -114,19 +114,19 @@ public enum Failpoint {
             RESTARTS, before("io.metastore.raft.log.LogRecovery", "rewriteLastFrame", "writeRecords")),
     FILES_CHECKED(RESTARTS, exit("io.metastore.raft.internal.node.StartChecks", "run"));
 
-    private final Occasion occasion;
+    private final Trigger trigger;
 
-    @SuppressWarnings("ImmutableEnumChecker") // Place is an immutable record
-    private final Place place;
+    @SuppressWarnings("ImmutableEnumChecker") // CodeLocation is an immutable record
+    private final CodeLocation location;
 
-    Failpoint(Occasion occasion, Place place) {
-        this.occasion = occasion;
-        this.place = place;
+    Failpoint(Trigger trigger, CodeLocation location) {
+        this.trigger = trigger;
+        this.location = location;
     }
 
     /** Returns the situation in which a member reaches this failpoint. */
-    public Occasion occasion() {
-        return occasion;
+    public Trigger trigger() {
+        return trigger;
     }
 
     /** Returns the number, starting at 1, that identifies this failpoint to a {@link Trap}. */
@@ -136,10 +136,10 @@ public enum Failpoint {
     }
 
     /** Whether a single-member cluster reaches this failpoint. */
-    public boolean isReachedAlone() {
+    public boolean isReachableWithoutPeers() {
         return switch (this) {
             case FORWARDED_ENTRY_PROPOSED, READ_INDEX_FOUND, READ_TO_BE_DONE -> false; // needs a peer
-            default -> occasion.comesAlone();
+            default -> trigger.occursWithoutPeers();
         };
     }
 
@@ -148,16 +148,16 @@ public enum Failpoint {
         Map<String, byte[]> changed = new TreeMap<>();
         for (Failpoint failpoint : values()) {
             changed.compute(
-                    failpoint.place.type(),
-                    (type, before) -> failpoint.weave(before == null ? failpoint.plainClass() : before));
+                    failpoint.location.type(),
+                    (type, before) -> failpoint.weave(before == null ? failpoint.originalClass() : before));
         }
         return WovenJar.write(directory.resolve("failpoints.jar"), changed, Trap.class);
     }
 
     /** Returns the unmodified class file that contains this failpoint's location. */
-    byte[] plainClass() {
+    byte[] originalClass() {
         try (InputStream in =
-                Failpoint.class.getResourceAsStream("/" + place.type().replace('.', '/') + ".class")) {
+                Failpoint.class.getResourceAsStream("/" + location.type().replace('.', '/') + ".class")) {
             return in.readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -165,6 +165,6 @@ public enum Failpoint {
     }
 
     byte[] weave(byte[] classFile) {
-        return place.weave(classFile, number());
+        return location.weave(classFile, number());
     }
 }

@@ -22,16 +22,16 @@ class FailpointTest {
     @ParameterizedTest
     @EnumSource
     void failpointLocationExists(Failpoint failpoint) {
-        byte[] plain = failpoint.plainClass();
+        byte[] plain = failpoint.originalClass();
 
         assertThat(failpoint.weave(plain)).hasSizeGreaterThan(plain.length);
     }
 
     @Test
     void missingLocationIsRejected() {
-        byte[] another = Failpoint.VOTE_WRITTEN.plainClass();
+        byte[] another = Failpoint.VOTE_WRITTEN.originalClass();
 
-        assertThatThrownBy(() -> Failpoint.APPLY_BEGINS.weave(another)).hasMessageContaining("there is no");
+        assertThatThrownBy(() -> Failpoint.APPLY_BEGINS.weave(another)).hasMessageContaining("location not found");
     }
 
     @Test
@@ -40,12 +40,12 @@ class FailpointTest {
         Trap test = new Trap(file);
         Trap member = new Trap(file);
         test.arm(Failpoint.VOTE_WRITTEN);
-        member.standIfArmed(Failpoint.APPLY_BEGINS.number());
+        member.blockIfArmed(Failpoint.APPLY_BEGINS.number());
         assertThat(test.isReached()).isFalse();
 
-        var thread = CompletableFuture.runAsync(() -> member.standIfArmed(Failpoint.VOTE_WRITTEN.number()));
-        Eventually.await(Duration.ofSeconds(30), () -> "it is reached", test::isReached);
-        new Trap(file).standIfArmed(Failpoint.VOTE_WRITTEN.number());
+        var thread = CompletableFuture.runAsync(() -> member.blockIfArmed(Failpoint.VOTE_WRITTEN.number()));
+        Eventually.await(Duration.ofSeconds(30), () -> "the failpoint is reached", test::isReached);
+        new Trap(file).blockIfArmed(Failpoint.VOTE_WRITTEN.number());
         assertThat(thread).isNotDone();
 
         test.disarm();

@@ -34,7 +34,7 @@ public final class Trap {
     private static final String PROPERTY = "failpoints.trap";
 
     /** The member's trap; null outside a member's process. */
-    private static final @Nullable Trap OWN =
+    private static final @Nullable Trap INSTANCE =
             System.getProperty(PROPERTY) == null ? null : new Trap(Path.of(System.getProperty(PROPERTY)));
 
     private final Path file;
@@ -60,12 +60,12 @@ public final class Trap {
 
     /** Public because the code injected into the server calls it. */
     public static void pass(int failpoint) {
-        if (OWN != null) {
-            OWN.standIfArmed(failpoint);
+        if (INSTANCE != null) {
+            INSTANCE.blockIfArmed(failpoint);
         }
     }
 
-    void standIfArmed(int failpoint) {
+    void blockIfArmed(int failpoint) {
         long armed = read(ARMED);
         if ((int) armed == failpoint && armed != reachedBefore) {
             WORD.setVolatile(words, REACHED, armed);

@@ -70,15 +70,15 @@ record AdminClient(ProcessMember endpoint) {
                         .build()));
     }
 
-    private void retry(String what, Consumer<Channel> attempt) {
+    private void retry(String action, Consumer<Channel> attempt) {
         ManagedChannel channel = endpoint.channel();
         try {
-            Eventually.answer(Scene.WORK_BOUND, () -> {
+            Eventually.answer(FaultContext.WORK_TIMEOUT, () -> {
                 attempt.accept(channel);
                 return true;
             });
         } catch (Exception failure) {
-            throw new AssertionError("cannot %s at %s".formatted(what, endpoint.dataDir()), failure);
+            throw new AssertionError("cannot %s at %s".formatted(action, endpoint.dataDir()), failure);
         } finally {
             channel.shutdownNow();
         }

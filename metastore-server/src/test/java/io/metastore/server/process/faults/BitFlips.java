@@ -37,7 +37,7 @@ final class BitFlips {
     }
 
     /** Flips the bits and verifies that exactly those changed. */
-    void inflict() {
+    void apply() {
         masks.forEach((path, bytes) -> bytes.forEach((offset, mask) -> {
             try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
                 int before = at(file, offset);

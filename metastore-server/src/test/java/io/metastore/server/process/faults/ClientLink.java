@@ -25,8 +25,8 @@ final class ClientLink {
     private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
 
     private final AtomicLong lostBytes = new AtomicLong();
-    private volatile boolean losesAnswers;
-    private volatile boolean losesCalls;
+    private volatile boolean dropsResponses;
+    private volatile boolean dropsRequests;
 
     ClientLink(ProcessMember member, EventLoopGroup loops) {
         this.member = member;
@@ -43,17 +43,17 @@ final class ClientLink {
 
     /** Starts dropping responses. With {@code reset}, also drops requests and closes existing connections. */
     void cut(boolean reset) {
-        losesAnswers = true;
-        losesCalls = reset;
+        dropsResponses = true;
+        dropsRequests = reset;
         if (reset) {
             connections.forEach(ChannelHandlerContext::close);
         }
     }
 
     /** Restores the link and closes existing connections, which may have lost bytes. */
-    void mend() {
-        losesAnswers = false;
-        losesCalls = false;
+    void heal() {
+        dropsResponses = false;
+        dropsRequests = false;
         connections.forEach(ChannelHandlerContext::close);
     }
 
@@ -70,8 +70,8 @@ final class ClientLink {
     /** Drops everything after the first loss, because bytes after a gap would be misparsed. */
     private final class Loss extends ChannelDuplexHandler {
 
-        private boolean deaf;
-        private boolean mute;
+        private boolean inboundBroken;
+        private boolean outboundBroken;
 
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
@@ -85,8 +85,8 @@ final class ClientLink {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object bytes) {
-            deaf |= losesAnswers;
-            if (deaf) {
+            inboundBroken |= dropsResponses;
+            if (inboundBroken) {
                 lose((ByteBuf) bytes);
             } else {
                 context.fireChannelRead(bytes);
@@ -95,8 +95,8 @@ final class ClientLink {
 
         @Override
         public void write(ChannelHandlerContext context, Object bytes, ChannelPromise written) {
-            mute |= losesCalls;
-            if (mute) {
+            outboundBroken |= dropsRequests;
+            if (outboundBroken) {
                 lose((ByteBuf) bytes);
                 written.trySuccess();
             } else {

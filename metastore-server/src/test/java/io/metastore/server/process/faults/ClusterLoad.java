@@ -46,16 +46,16 @@ final class ClusterLoad implements AutoCloseable {
      * Clients per group. One runs the key-value workload. The rest share a few keys (registers), whose histories are
      * checked for linearizability.
      */
-    private static final int CLIENTS_TOGETHER = 3;
+    private static final int CLIENTS_PER_GROUP = 3;
 
     /** The number of watches on the whole key space. */
     private static final int WATCHES_PER_MEMBER = Integer.getInteger("faults.watches", 2);
     /** The number of short-lived watches on part of the key space. */
     private static final int SHORT_WATCHES = 60 * WATCHES_PER_MEMBER;
 
-    private static final LoadClient.Manner MANNER =
-            new LoadClient.Manner(Duration.ofSeconds(3), Duration.ofMillis(4), true);
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final LoadClient.Options OPTIONS =
+            new LoadClient.Options(Duration.ofSeconds(3), Duration.ofMillis(4), true);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final long HOUSEKEEPING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final Random random;
@@ -81,7 +81,7 @@ final class ClusterLoad implements AutoCloseable {
     private final List<RecordedWatch> shortWatches = new ArrayList<>();
     private final AtomicLongArray acknowledgedWrites;
     private final Leadership leadership;
-    private volatile boolean over;
+    private volatile boolean stopped;
 
     ClusterLoad(ProcessCluster cluster, long seed, boolean leases, Pace pace) {
         this.pace = pace;
@@ -105,26 +105,26 @@ final class ClusterLoad implements AutoCloseable {
             leaseClients.add(client);
             threads.add(new Thread(client, "lease-" + i));
         }
-        Map<Integer, RegisterWorkload.Era> eras = new HashMap<>();
+        Map<Integer, RegisterWorkload.Generation> generations = new HashMap<>();
         for (int i = 0; i < size * CLIENTS_PER_MEMBER; i++) {
             int numberAtMember = i / size;
-            if (numberAtMember % CLIENTS_TOGETHER == 0) {
+            if (numberAtMember % CLIENTS_PER_GROUP == 0) {
                 run("keys", i, new Workload(random.nextLong(), i)::next, call -> {});
             } else {
-                RegisterWorkload.Era era =
-                        eras.computeIfAbsent(numberAtMember / CLIENTS_TOGETHER, RegisterWorkload.Era::new);
-                run("registers", i, new RegisterWorkload(random.nextLong(), i, era)::next, call -> {});
+                RegisterWorkload.Generation generation =
+                        generations.computeIfAbsent(numberAtMember / CLIENTS_PER_GROUP, RegisterWorkload.Generation::new);
+                run("registers", i, new RegisterWorkload(random.nextLong(), i, generation)::next, call -> {});
             }
         }
         for (int i = 0; i < size; i++) {
             int client = size * (CLIENTS_PER_MEMBER + 3) + i;
             ObjectWorkload objects = new ObjectWorkload(random.nextLong(), client);
-            run("objects", client, objects::next, objects::told);
+            run("objects", client, objects::next, objects::onResult);
         }
-        threads.add(new Thread(this::keepHouse, "watches"));
+        threads.add(new Thread(this::maintainWatches, "watches"));
     }
 
-    private void run(String work, int client, Function<String, Message> requests, Consumer<Call> listener) {
+    private void run(String workload, int client, Function<String, Message> requests, Consumer<Call> listener) {
         int member = client % channels.size();
         LoadClient runner = new LoadClient(
                 client,
@@ -135,10 +135,10 @@ final class ClusterLoad implements AutoCloseable {
                 call -> {
                     count(member, call);
                     listener.accept(call);
-                    pace.keep();
+                    pace.throttle();
                 },
-                MANNER);
-        clients.computeIfAbsent(work, any -> new ArrayList<>()).add(runner);
+                OPTIONS);
+        clients.computeIfAbsent(workload, any -> new ArrayList<>()).add(runner);
         threads.add(new Thread(runner, "load-" + client));
     }
 
@@ -149,14 +149,14 @@ final class ClusterLoad implements AutoCloseable {
                 member,
                 channels.get(member),
                 id -> {
-                    throw new IllegalStateException("does not run by itself");
+                    throw new IllegalStateException("an on-demand client generates no requests");
                 },
                 call -> {},
-                MANNER);
+                OPTIONS);
     }
 
     void start() {
-        Workload.leases().forEach(this::grantForever);
+        Workload.leases().forEach(this::grantPermanentLease);
         for (int i = 0; i < watchChannels.size() * WATCHES_PER_MEMBER; i++) {
             boolean withPrevious = i / watchChannels.size() % 2 == 1;
             watches.add(new ResumingWatch(watchChannels.get(i % watchChannels.size()), withPrevious));
@@ -169,13 +169,13 @@ final class ClusterLoad implements AutoCloseable {
         stopClients();
         leaseClients.forEach(LeaseClient::stop);
         compactions.stop();
-        over = true;
-        threads.forEach(thread -> Eventually.await(BOUND, () -> "the end of " + thread, () -> !thread.isAlive()));
+        stopped = true;
+        threads.forEach(thread -> Eventually.await(TIMEOUT, () -> thread + " exits", () -> !thread.isAlive()));
     }
 
     private void stopClients() {
         pace.resume();
-        clients.values().forEach(same -> same.forEach(LoadClient::stop));
+        clients.values().forEach(group -> group.forEach(LoadClient::stop));
     }
 
     Pace pace() {
@@ -191,10 +191,10 @@ final class ClusterLoad implements AutoCloseable {
         return acknowledgedWrites.get(member);
     }
 
-    /** Waits until the cluster has acknowledged {@code more} additional writes, or until {@code bound} elapses. */
-    void awaitWrites(long more, Duration bound) {
+    /** Waits until the cluster has acknowledged {@code more} additional writes, or until {@code timeout} elapses. */
+    void awaitWrites(long more, Duration timeout) {
         long before = allAcknowledgedWrites();
-        Eventually.holds(bound, () -> allAcknowledgedWrites() - before >= more);
+        Eventually.holds(timeout, () -> allAcknowledgedWrites() - before >= more);
     }
 
     private long allAcknowledgedWrites() {
@@ -210,7 +210,7 @@ final class ClusterLoad implements AutoCloseable {
     }
 
     /** Whether the member responds to a read within a second. */
-    boolean answers(int member, boolean serializable) {
+    boolean responds(int member, boolean serializable) {
         try {
             KVGrpc.newBlockingStub(channels.get(member))
                     .withDeadlineAfter(1, TimeUnit.SECONDS)
@@ -219,7 +219,7 @@ final class ClusterLoad implements AutoCloseable {
                             .setSerializable(serializable)
                             .build());
             return true;
-        } catch (StatusRuntimeException noAnswer) {
+        } catch (StatusRuntimeException noResponse) {
             return false;
         }
     }
@@ -250,8 +250,8 @@ final class ClusterLoad implements AutoCloseable {
         all.put("probes", probes);
         all.put("compactions", transactions);
         Map<String, List<Call>> calls = new LinkedHashMap<>();
-        all.forEach((work, same) -> calls.put(
-                work, same.stream().flatMap(client -> client.calls().stream()).toList()));
+        all.forEach((workload, group) -> calls.put(
+                workload, group.stream().flatMap(client -> client.calls().stream()).toList()));
         return calls;
     }
 
@@ -277,7 +277,7 @@ final class ClusterLoad implements AutoCloseable {
 
     @Override
     public void close() {
-        over = true;
+        stopped = true;
         stopClients();
         leaseClients.forEach(LeaseClient::stop);
         compactions.stop();
@@ -292,8 +292,8 @@ final class ClusterLoad implements AutoCloseable {
         }
     }
 
-    private void keepHouse() {
-        while (!over) {
+    private void maintainWatches() {
+        while (!stopped) {
             reconnect();
             watches.forEach(ResumingWatch::resume);
             watches.forEach(ResumingWatch::requestProgress);
@@ -305,8 +305,8 @@ final class ClusterLoad implements AutoCloseable {
                 shortWatches.add(RecordedWatch.start(
                         watchChannels.get(random.nextInt(watchChannels.size())),
                         random.nextInt(3) == 0
-                                ? AnyWatch.from(compactions.revision() - 1 + random.nextInt(3), random)
-                                : AnyWatch.near(known, random)));
+                                ? RandomWatch.from(compactions.revision() - 1 + random.nextInt(3), random)
+                                : RandomWatch.near(known, random)));
             }
             if (!shortWatches.isEmpty()) {
                 shortWatches.get(random.nextInt(shortWatches.size())).requestProgress();
@@ -318,10 +318,10 @@ final class ClusterLoad implements AutoCloseable {
         }
     }
 
-    private void grantForever(long id) {
+    private void grantPermanentLease(long id) {
         LeaseGrpc.newBlockingStub(channels.get(0))
                 .withWaitForReady()
-                .withDeadlineAfter(BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .leaseGrant(LeaseGrantRequest.newBuilder()
                         .setID(id)
                         .setTTL(1_000_000)

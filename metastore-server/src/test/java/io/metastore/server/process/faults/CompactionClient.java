@@ -76,8 +76,8 @@ final class CompactionClient implements Runnable {
             ManagedChannel channel = members.get(member).channel();
             try {
                 if (compact(channel)) {
-                    watchFromThere(channel);
-                    readFurtherBack(member);
+                    watchFromCompactRevision(channel);
+                    readCompactedRevision(member);
                 }
                 Eventually.holds(Duration.ofMillis(200 + random.nextInt(600)), () -> stopped);
             } finally {
@@ -103,7 +103,7 @@ final class CompactionClient implements Runnable {
                             .setPhysical(true)
                             .build());
             return true;
-        } catch (StatusRuntimeException notAnswered) {
+        } catch (StatusRuntimeException noResponse) {
             return false; // the compaction may have been applied, or may still be
         }
     }
@@ -114,7 +114,7 @@ final class CompactionClient implements Runnable {
         return deletion > revision ? deletion : any;
     }
 
-    private void watchFromThere(ManagedChannel channel) {
+    private void watchFromCompactRevision(ManagedChannel channel) {
         if (watches.size() < MAX_WATCHES) {
             watches.add(RecordedWatch.start(
                     channel,
@@ -126,14 +126,14 @@ final class CompactionClient implements Runnable {
         }
     }
 
-    private void readFurtherBack(int member) {
+    private void readCompactedRevision(int member) {
         LoadClient client = transactions.get(member);
         String id = "past%d-%d".formatted(member, client.calls().size());
         PutRequest put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("past/" + member))
                 .setValue(ByteString.copyFromUtf8(id + ".0"))
                 .build();
-        RangeRequest gone = RangeRequest.newBuilder()
+        RangeRequest compactedRead = RangeRequest.newBuilder()
                 .setKey(ResumingWatch.ZERO)
                 .setRevision(revision - 1)
                 .build();
@@ -141,7 +141,7 @@ final class CompactionClient implements Runnable {
                 id,
                 TxnRequest.newBuilder()
                         .addSuccess(RequestOp.newBuilder().setRequestPut(put))
-                        .addSuccess(RequestOp.newBuilder().setRequestRange(gone))
+                        .addSuccess(RequestOp.newBuilder().setRequestRange(compactedRead))
                         .build());
     }
 }

@@ -23,17 +23,17 @@ import java.util.function.Function;
 /** Waits, after the last fault, until the members agree and abandoned leases have expired. */
 final class Convergence {
 
-    private static final int ANSWER_SECONDS = 5;
+    private static final int DEADLINE_SECONDS = 5;
 
     private final List<ManagedChannel> members;
     private final int clusterSize;
-    private final Patience patience;
+    private final SharedTimeout timeout;
     private final List<Violation> violations = new ArrayList<>();
 
-    Convergence(List<ManagedChannel> members, int clusterSize, Patience patience) {
+    Convergence(List<ManagedChannel> members, int clusterSize, SharedTimeout timeout) {
         this.members = List.copyOf(members);
         this.clusterSize = clusterSize;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     List<Violation> violations() {
@@ -41,10 +41,10 @@ final class Convergence {
     }
 
     /** Waits until all leases except the permanent ones have expired. */
-    void awaitEndOfLeases() {
+    void awaitLeaseExpiry() {
         List<List<Long>> left = new ArrayList<>();
         if (!holds(left, Convergence::leases, () -> left.stream().allMatch(Workload.leases()::equals))) {
-            violations.add(new Violation(Rule.LEASE_ENDS, "leases that the members have left: " + left));
+            violations.add(new Violation(Rule.LEASE_ENDS, "unexpired leases by member: " + left));
         }
     }
 
@@ -54,7 +54,7 @@ final class Convergence {
         if (!holds(
                 hashes,
                 Convergence::hash,
-                () -> isSame(hashes.stream().map(Convergence::brief).toList()))) {
+                () -> allEqual(hashes.stream().map(Convergence::brief).toList()))) {
             violations.add(new Violation(
                     Rule.MEMBERS_AGREE,
                     "hashes of the members: "
@@ -66,28 +66,28 @@ final class Convergence {
     /** Waits until the members' local member lists match. Names and client URLs are replicated like keys. */
     void awaitMemberLists() {
         List<List<Member>> lists = new ArrayList<>();
-        if (!holds(lists, Convergence::members, () -> isSame(lists) && isWhole(lists.get(0)))) {
+        if (!holds(lists, Convergence::members, () -> allEqual(lists) && isComplete(lists.get(0)))) {
             violations.add(new Violation(
                     Rule.MEMBERS_AGREE, "lists of members: " + lists.toString().replaceAll("\\s+", " ")));
         }
     }
 
-    private <T> boolean holds(List<T> answers, Function<ManagedChannel, T> question, Eventually.Condition condition) {
-        return patience.holds(() -> {
-            answers.clear();
+    private <T> boolean holds(List<T> responses, Function<ManagedChannel, T> request, Eventually.Condition condition) {
+        return timeout.holds(() -> {
+            responses.clear();
             for (ManagedChannel member : members) {
                 member.resetConnectBackoff();
-                answers.add(question.apply(member));
+                responses.add(request.apply(member));
             }
             return condition.met();
         });
     }
 
-    private static boolean isSame(List<?> answers) {
-        return answers.stream().distinct().count() == 1;
+    private static boolean allEqual(List<?> responses) {
+        return responses.stream().distinct().count() == 1;
     }
 
-    private boolean isWhole(List<Member> list) {
+    private boolean isComplete(List<Member> list) {
         return list.size() == clusterSize
                 && list.stream().noneMatch(each -> each.getName().isEmpty());
     }
@@ -98,7 +98,7 @@ final class Convergence {
 
     private static List<Long> leases(ManagedChannel member) {
         return LeaseGrpc.newBlockingStub(member)
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
                 .getLeasesList()
                 .stream()
@@ -109,13 +109,13 @@ final class Convergence {
 
     private static HashKVResponse hash(ManagedChannel member) {
         return MaintenanceGrpc.newBlockingStub(member)
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .hashKV(HashKVRequest.getDefaultInstance());
     }
 
     private static List<Member> members(ManagedChannel member) {
         return ClusterGrpc.newBlockingStub(member)
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .memberList(MemberListRequest.getDefaultInstance())
                 .getMembersList()
                 .stream()

@@ -26,105 +26,105 @@ final class DiskFaults {
     /** Less than the free space that a member requires. */
     private static final long NEARLY_FULL_BYTES = 48L << 20;
 
-    private static final int ANSWER_SECONDS = 5;
+    private static final int DEADLINE_SECONDS = 5;
 
-    private final Scene scene;
+    private final FaultContext context;
     private final List<LoopDisk> disks;
 
-    DiskFaults(Scene scene, List<LoopDisk> disks) {
-        this.scene = scene;
+    DiskFaults(FaultContext context, List<LoopDisk> disks) {
+        this.context = context;
         this.disks = disks;
     }
 
     /** Cuts the victims' power almost simultaneously: fails all disks first, then kills all processes. */
     String cutPower(FaultStep step, Set<Integer> victims, int leader) {
         victims.forEach(victim -> disks.get(victim).fail());
-        scene.kill(victims);
+        context.kill(victims);
         String effect = "the disk stopped without writing back";
         if (step.kind() == FaultKind.POWER_CUT_LEADER) {
-            effect += ", " + scene.awaitOtherLeader(step, leader);
+            effect += ", " + context.awaitOtherLeader(step, leader);
         }
-        scene.last(step, victims);
+        context.sustain(step, victims);
         victims.forEach(victim -> disks.get(victim).recover());
-        scene.restart(step, victims);
+        context.restart(step, victims);
         return effect;
     }
 
     /** The member must exit by itself, because it cannot know which log entries are durable. */
     String fail(FaultStep step, int victim) {
         disks.get(victim).fail();
-        String effect = awaitFatal(scene, step, victim, EIO);
-        scene.last(step, Set.of(victim));
+        String effect = awaitFatal(context, step, victim, EIO);
+        context.sustain(step, Set.of(victim));
         disks.get(victim).recover();
-        scene.restart(step, Set.of(victim));
+        context.restart(step, Set.of(victim));
         return effect;
     }
 
     /** The member's alarm applies to the whole cluster. Reads and requests that free space still succeed. */
     String fill(FaultStep step, int victim) {
-        boolean wholly = step.kind() == FaultKind.DISK_FULL;
+        boolean completely = step.kind() == FaultKind.DISK_FULL;
         LoopDisk disk = disks.get(victim);
-        ProcessMember member = scene.member(victim);
-        long left = disk.fill(wholly ? 0 : NEARLY_FULL_BYTES);
+        ProcessMember member = context.member(victim);
+        long left = disk.fill(completely ? 0 : NEARLY_FULL_BYTES);
         String effect = "%d KiB left".formatted(left >> 10);
         Eventually.await(
-                Scene.EFFECT_BOUND,
-                () -> step + ": an alarm, or the end of member " + victim,
-                () -> !member.isAlive() || isAlarmed(scene.othersThan(Set.of(victim))));
+                FaultContext.EFFECT_TIMEOUT,
+                () -> step + ": an alarm, or the exit of member " + victim,
+                () -> !member.isAlive() || isAlarmed(context.votersExcept(Set.of(victim))));
         if (member.isAlive()) {
             effect += ", NOSPACE";
-            for (int each : scene.everyone()) {
-                requireRefusing(step, each);
+            for (int each : context.voters()) {
+                awaitWritesRejected(step, each);
             }
         }
-        scene.last(step, Set.of(victim));
+        context.sustain(step, Set.of(victim));
         if (!member.isAlive()) {
-            Scene.require(wholly, step, "the member has ended, though there was room left: " + member.logTail());
-            effect += ", " + awaitFatal(scene, step, victim, ENOSPC);
-            disk.makeRoom();
+            FaultContext.require(completely, step, "the member exited although the disk had free space: " + member.logTail());
+            effect += ", " + awaitFatal(context, step, victim, ENOSPC);
+            disk.freeSpace();
             member.launch();
             member.awaitReady();
         }
-        disk.makeRoom();
+        disk.freeSpace();
         // The member checks its disk about once per second, and raises the alarm again until that check.
-        scene.awaitAllServe(step, () -> {
+        context.awaitAllServe(step, () -> {
             if (!member.isAlive()) {
-                awaitFatal(scene, step, victim, ENOSPC);
+                awaitFatal(context, step, victim, ENOSPC);
                 member.launch();
             }
-            disarm(scene.everyone());
+            disarm(context.voters());
         });
         return effect;
     }
 
     /** Waits until the member exits through its fatal error handler and logs the given error as the cause. */
-    static String awaitFatal(Scene scene, FaultStep step, int victim, String error) {
-        ProcessMember member = scene.member(victim);
-        if (!member.endsWithin(Scene.EFFECT_BOUND)) {
-            throw new AssertionError("%s: member %d goes on after %s".formatted(step, victim, error));
+    static String awaitFatal(FaultContext context, FaultStep step, int victim, String error) {
+        ProcessMember member = context.member(victim);
+        if (!member.exitsWithin(FaultContext.EFFECT_TIMEOUT)) {
+            throw new AssertionError("%s: member %d keeps running after %s".formatted(step, victim, error));
         }
         String log = member.logOfThisStart();
         if (member.exitCode() != EXIT_FATAL || !log.contains(error)) {
-            scene.violated(
-                    Rule.DAMAGE_IS_REPORTED,
-                    "%s: member %d ended with exit code %d, its log ends:%n%s"
+            context.violated(
+                    Rule.CORRUPTION_IS_REPORTED,
+                    "%s: member %d exited with code %d; log tail:%n%s"
                             .formatted(step, victim, member.exitCode(), member.logTail()));
         }
         return "exit code %d after %s".formatted(member.exitCode(), error);
     }
 
     /** Waits until the member rejects writes. A write may succeed until the member learns of the alarm. */
-    private void requireRefusing(FaultStep step, int member) {
-        Eventually.await(Scene.EFFECT_BOUND, () -> step + ": refused by member " + member, () -> {
-            scene.load().reconnect();
-            return scene.load().refusesWrites(member) || !scene.member(member).isAlive();
+    private void awaitWritesRejected(FaultStep step, int member) {
+        Eventually.await(FaultContext.EFFECT_TIMEOUT, () -> step + ": writes are rejected by member " + member, () -> {
+            context.load().reconnect();
+            return context.load().refusesWrites(member) || !context.member(member).isAlive();
         });
         boolean reads = Eventually.holds(
-                Scene.EFFECT_BOUND,
-                () -> scene.load().answers(member, true)
-                        || !scene.member(member).isAlive());
+                FaultContext.EFFECT_TIMEOUT,
+                () -> context.load().responds(member, true)
+                        || !context.member(member).isAlive());
         if (!reads) {
-            scene.violated(Rule.MAJORITY_SERVES, "%s: member %d does not read".formatted(step, member));
+            context.violated(Rule.MAJORITY_SERVES, "%s: member %d serves no reads".formatted(step, member));
         }
     }
 
@@ -145,7 +145,7 @@ final class DiskFaults {
                                         .setAlarm(alarm.getAlarm())
                                         .build()));
                 return;
-            } catch (StatusRuntimeException noAnswer) {
+            } catch (StatusRuntimeException noResponse) {
                 // Try the next member, or retry on the next call.
             }
         }
@@ -161,8 +161,8 @@ final class DiskFaults {
     }
 
     private AlarmResponse callAlarm(int member, AlarmRequest request) {
-        return MaintenanceGrpc.newBlockingStub(scene.load().channel(member))
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+        return MaintenanceGrpc.newBlockingStub(context.load().channel(member))
+                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .alarm(request);
     }
 }

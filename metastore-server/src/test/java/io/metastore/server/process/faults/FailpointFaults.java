@@ -16,7 +16,7 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.failpoints.Failpoint;
-import io.metastore.server.process.failpoints.Occasion;
+import io.metastore.server.process.failpoints.Trigger;
 import io.metastore.server.process.failpoints.Trap;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,18 +32,18 @@ final class FailpointFaults {
     /** An attempt can miss the failpoint if the leader changes or a snapshot is sent instead of entries. */
     private static final int ATTEMPTS = 8;
 
-    private static final Duration REACH_BOUND = Duration.ofSeconds(15);
-    private static final int ANSWER_SECONDS = 5;
+    private static final Duration REACH_TIMEOUT = Duration.ofSeconds(15);
+    private static final int DEADLINE_SECONDS = 5;
 
-    private final Scene scene;
+    private final FaultContext context;
     private final PeerNetwork network;
-    private final DamageFaults damage;
+    private final OfflineCorruptionFaults offlineCorruption;
     private final List<Trap> traps;
 
-    FailpointFaults(Scene scene, PeerNetwork network, DamageFaults damage, List<Trap> traps) {
-        this.scene = scene;
+    FailpointFaults(FaultContext context, PeerNetwork network, OfflineCorruptionFaults offlineCorruption, List<Trap> traps) {
+        this.context = context;
         this.network = network;
-        this.damage = damage;
+        this.offlineCorruption = offlineCorruption;
         this.traps = traps;
     }
 
@@ -51,18 +51,18 @@ final class FailpointFaults {
     int hold(FaultStep step) {
         Failpoint failpoint = step.failpoint().orElseThrow();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            int leader = scene.load().leadership().await();
-            int follower = (leader + 1 + step.which()) % scene.everyone().size();
-            int victim = bringAbout(step, failpoint, leader, follower);
+            int leader = context.load().leadership().await();
+            int follower = (leader + 1 + step.which()) % context.voters().size();
+            int victim = driveTo(step, failpoint, leader, follower);
             Trap trap = traps.get(victim);
-            if (comesBy(trap)) {
+            if (awaitReached(trap)) {
                 LockSupport.parkNanos(step.delay().toNanos());
                 return victim;
             }
             trap.disarm();
-            System.out.printf("%s: member %d has not come by%n", step, victim);
-            scene.awaitAllServe(step);
-            tidyUp(step);
+            System.out.printf("%s: member %d did not reach the failpoint%n", step, victim);
+            context.awaitAllServe(step);
+            cleanUp(step);
         }
         throw new AssertionError("%s had no effect: not reached in %d attempts".formatted(step, ATTEMPTS));
     }
@@ -71,18 +71,18 @@ final class FailpointFaults {
      * The timeout starts once all members serve, because startup and a snapshot download can exceed it on a busy
      * machine.
      */
-    private boolean comesBy(Trap trap) {
-        BooleanSupplier allServe = scene.allServeFromNow();
-        Eventually.holds(Scene.WORK_BOUND, () -> trap.isReached() || allServe.getAsBoolean());
-        return Eventually.holds(REACH_BOUND, trap::isReached);
+    private boolean awaitReached(Trap trap) {
+        BooleanSupplier allServe = context.allServeFromNow();
+        Eventually.holds(FaultContext.WORK_TIMEOUT, () -> trap.isReached() || allServe.getAsBoolean());
+        return Eventually.holds(REACH_TIMEOUT, trap::isReached);
     }
 
     /** Undoes the step's setup once all members serve again. */
-    void tidyUp(FaultStep step) {
-        if (step.failpoint().orElseThrow().occasion() != Occasion.ADDS_MEMBER) {
+    void cleanUp(FaultStep step) {
+        if (step.failpoint().orElseThrow().trigger() != Trigger.ADDS_MEMBER) {
             return;
         }
-        Eventually.await(Scene.WORK_BOUND, () -> step + ": the learner is removed", () -> {
+        Eventually.await(FaultContext.WORK_TIMEOUT, () -> step + ": the learner is removed", () -> {
             List<Member> learners = learners(0);
             for (Member learner : learners) {
                 cluster(0)
@@ -95,39 +95,39 @@ final class FailpointFaults {
     }
 
     /** Triggers the failpoint's situation and returns the member whose trap is armed. */
-    private int bringAbout(FaultStep step, Failpoint failpoint, int leader, int follower) {
+    private int driveTo(FaultStep step, Failpoint failpoint, int leader, int follower) {
         int either = step.reset() ? leader : follower;
-        return switch (failpoint.occasion()) {
+        return switch (failpoint.trigger()) {
             case SERVES -> stallOnce(step, failpoint, either);
             case LEADS -> stallOnce(step, failpoint, leader);
             case RESTARTS -> {
-                scene.kill(Set.of(either));
-                scene.last(step, Set.of(either));
-                yield armed(failpoint, either, scene.member(either)::launch);
+                context.kill(Set.of(either));
+                context.sustain(step, Set.of(either));
+                yield armAndRun(failpoint, either, context.member(either)::launch);
             }
             case JOINS -> {
-                scene.kill(Set.of(follower));
-                damage.removeAndAdd(step, follower);
-                yield armed(failpoint, follower, scene.member(follower)::launch);
+                context.kill(Set.of(follower));
+                offlineCorruption.removeAndAdd(step, follower);
+                yield armAndRun(failpoint, follower, context.member(follower)::launch);
             }
             case GETS_SNAPSHOT -> {
-                leaveBehind(step, follower, leader);
-                yield armed(failpoint, follower, scene.member(follower)::launch);
+                makeFollowerNeedSnapshot(step, follower, leader);
+                yield armAndRun(failpoint, follower, context.member(follower)::launch);
             }
             case SENDS_SNAPSHOT -> {
-                leaveBehind(step, follower, leader);
-                yield armed(failpoint, leader, scene.member(follower)::launch);
+                makeFollowerNeedSnapshot(step, follower, leader);
+                yield armAndRun(failpoint, leader, context.member(follower)::launch);
             }
-            case TAKES_THE_LEAD -> armed(failpoint, follower, () -> moveLead(leader, follower));
-            case HANDS_OVER -> armed(failpoint, leader, () -> moveLead(leader, follower));
-            case WAS_DEPOSED -> armed(failpoint, leader, () -> depose(step, leader));
-            case ADDS_MEMBER -> armed(failpoint, leader, () -> addLearner(step, leader));
-            case SENDS_BACKUP -> armed(failpoint, either, () -> requestBackup(either));
-            case DEFRAGMENTS -> armed(failpoint, either, () -> requestDefragment(either));
+            case BECOMES_LEADER -> armAndRun(failpoint, follower, () -> transferLeadership(leader, follower));
+            case TRANSFERS_LEADERSHIP -> armAndRun(failpoint, leader, () -> transferLeadership(leader, follower));
+            case WAS_DEPOSED -> armAndRun(failpoint, leader, () -> depose(step, leader));
+            case ADDS_MEMBER -> armAndRun(failpoint, leader, () -> addLearner(step, leader));
+            case SENDS_BACKUP -> armAndRun(failpoint, either, () -> requestBackup(either));
+            case DEFRAGMENTS -> armAndRun(failpoint, either, () -> requestDefragment(either));
         };
     }
 
-    private int armed(Failpoint failpoint, int victim, Runnable cause) {
+    private int armAndRun(Failpoint failpoint, int victim, Runnable cause) {
         traps.get(victim).arm(failpoint);
         cause.run();
         return victim;
@@ -137,10 +137,10 @@ final class FailpointFaults {
     private int stallOnce(FaultStep step, Failpoint failpoint, int victim) {
         Trap trap = traps.get(victim);
         trap.arm(failpoint);
-        if (Eventually.holds(REACH_BOUND, trap::isReached)) {
+        if (Eventually.holds(REACH_TIMEOUT, trap::isReached)) {
             LockSupport.parkNanos(step.delay().toNanos());
             trap.disarm();
-            scene.awaitAllServe(step);
+            context.awaitAllServe(step);
             trap.arm(failpoint);
         }
         return victim;
@@ -149,12 +149,12 @@ final class FailpointFaults {
     /**
      * Three snapshots suffice: each truncates the log up to the previous one, and the first may already be in progress.
      */
-    private void leaveBehind(FaultStep step, int follower, int leader) {
-        scene.kill(Set.of(follower));
-        ProcessMember ahead = scene.member(leader);
+    private void makeFollowerNeedSnapshot(FaultStep step, int follower, int leader) {
+        context.kill(Set.of(follower));
+        ProcessMember ahead = context.member(leader);
         int before = ahead.snapshotsTaken();
         Eventually.await(
-                Scene.WORK_BOUND,
+                FaultContext.WORK_TIMEOUT,
                 () -> step + ": snapshots of member " + leader,
                 () -> ahead.snapshotsTaken() >= before + 3);
     }
@@ -163,21 +163,21 @@ final class FailpointFaults {
         List<Link> both = new ArrayList<>(network.outOf(leader));
         both.addAll(network.into(leader));
         network.set(both, Link.State.CUT, Duration.ZERO);
-        scene.awaitOtherLeader(step, leader);
+        context.awaitOtherLeader(step, leader);
         network.heal();
     }
 
-    private void moveLead(int from, int to) {
+    private void transferLeadership(int from, int to) {
         try {
             long id = MaintenanceGrpc.newBlockingStub(channel(to))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                    .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                     .status(StatusRequest.getDefaultInstance())
                     .getHeader()
                     .getMemberId();
             var unused = MaintenanceGrpc.newFutureStub(channel(from))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                    .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                     .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
-        } catch (StatusRuntimeException noAnswer) {
+        } catch (StatusRuntimeException noResponse) {
             // The failpoint is then not reached, and the caller retries.
         }
     }
@@ -191,7 +191,7 @@ final class FailpointFaults {
                 .setIsLearner(true)
                 .build();
         Eventually.await(
-                Scene.WORK_BOUND,
+                FaultContext.WORK_TIMEOUT,
                 () -> step + ": a learner is added",
                 () -> traps.get(leader).isReached()
                         || !learners(leader).isEmpty()
@@ -200,13 +200,13 @@ final class FailpointFaults {
 
     private void requestBackup(int member) {
         var unused = MaintenanceGrpc.newBlockingStub(channel(member))
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .snapshot(SnapshotRequest.getDefaultInstance());
     }
 
     private void requestDefragment(int member) {
         var unused = MaintenanceGrpc.newFutureStub(channel(member))
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .defragment(DefragmentRequest.getDefaultInstance());
     }
 
@@ -220,10 +220,10 @@ final class FailpointFaults {
     }
 
     private ClusterGrpc.ClusterBlockingStub cluster(int member) {
-        return ClusterGrpc.newBlockingStub(channel(member)).withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
+        return ClusterGrpc.newBlockingStub(channel(member)).withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
     private Channel channel(int member) {
-        return scene.load().channel(member);
+        return context.load().channel(member);
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(2)
 class FailpointsIT {
 
-    private static final int IN_EVERY_BUILD = 10;
+    private static final int FAILPOINTS_PER_BUILD = 10;
 
     private static final String NAMES = System.getProperty("failpoints", "");
 
@@ -48,7 +48,7 @@ class FailpointsIT {
     void historyIsConsistentAfterACrashAtAnyFailpoint(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory)
             throws Exception {
         ProcFs.assumeMounted();
-        boolean disks = Means.DISKS.areThere(directory);
+        boolean disks = Capability.DISKS.isAvailable(directory);
         Program server = Binaries.metastore().withJavaOption(Failpoint.javaOption(directory));
 
         FaultReport report =
@@ -62,8 +62,8 @@ class FailpointsIT {
             return Stream.of(NAMES.split(",", -1)).map(Failpoint::valueOf).toList();
         }
         List<Failpoint> all = new ArrayList<>(List.of(Failpoint.values()));
-        all.removeIf(failpoint -> MEMBERS == 1 && !failpoint.isReachedAlone());
+        all.removeIf(failpoint -> MEMBERS == 1 && !failpoint.isReachableWithoutPeers());
         Collections.shuffle(all, new Random(seed));
-        return NAMES.isEmpty() ? all.subList(0, IN_EVERY_BUILD) : all;
+        return NAMES.isEmpty() ? all.subList(0, FAILPOINTS_PER_BUILD) : all;
     }
 }

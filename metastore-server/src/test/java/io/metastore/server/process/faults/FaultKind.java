@@ -44,23 +44,23 @@ enum FaultKind {
     /** A follower is isolated until the leader has been killed. */
     KILL_LEADER_WHILE_FOLLOWER_LAGS,
     /** The leader loses its unsynced writes. */
-    POWER_CUT_LEADER(Means.DISKS),
-    POWER_CUT_FOLLOWER(Means.DISKS),
-    POWER_CUT_ALL(Means.DISKS),
+    POWER_CUT_LEADER(Capability.DISKS),
+    POWER_CUT_FOLLOWER(Capability.DISKS),
+    POWER_CUT_ALL(Capability.DISKS),
     /** All disk I/O starts failing with EIO. */
-    DISK_FAILS(Means.DISKS),
+    DISK_FAILS(Capability.DISKS),
     /** Free space is so low that the member must raise an alarm, and all members reject requests that add data. */
-    DISK_NEARLY_FULL(Means.DISKS),
+    DISK_NEARLY_FULL(Capability.DISKS),
     /** The disk is full: every write that grows a file fails with ENOSPC. */
-    DISK_FULL(Means.DISKS),
+    DISK_FULL(Capability.DISKS),
     /** One fsync of the log returns EIO and later ones succeed, as in the kernel. */
-    LOG_SYNC_FAILS(Means.PRELOAD),
+    LOG_SYNC_FAILS(Capability.PRELOAD),
     /** One fsync of a RocksDB file returns EIO, and later ones succeed. */
-    STATE_SYNC_FAILS(Means.PRELOAD),
+    STATE_SYNC_FAILS(Capability.PRELOAD),
     /** One member's clock jumps minutes forward or back, and is then corrected. */
-    CLOCK_OF_ONE_JUMPS(Means.PRELOAD),
+    CLOCK_OF_ONE_JUMPS(Capability.PRELOAD),
     /** The leader's clock jumps forward and the followers' clocks jump back, several times. */
-    CLOCKS_JUMP_APART(Means.PRELOAD),
+    CLOCKS_JUMP_APART(Capability.PRELOAD),
     /** Bits flip in fsynced, committed log entries of a stopped member, which is then replaced. */
     LOG_BIT_FLIPS,
     /** Bits flip in the RocksDB files of a stopped member, which is then replaced. */
@@ -84,21 +84,21 @@ enum FaultKind {
     MISSED_PROMOTION,
     /** A member is killed while a thread is blocked at the step's failpoint. */
     KILL_AT_FAILPOINT,
-    POWER_CUT_AT_FAILPOINT(Means.DISKS);
+    POWER_CUT_AT_FAILPOINT(Capability.DISKS);
 
-    private final Means means;
+    private final Capability capability;
 
     FaultKind() {
-        this(Means.NONE);
+        this(Capability.NONE);
     }
 
-    FaultKind(Means means) {
-        this.means = means;
+    FaultKind(Capability capability) {
+        this.capability = capability;
     }
 
     /** Returns the machine capability that this fault requires. */
-    Means means() {
-        return means;
+    Capability capability() {
+        return capability;
     }
 
     /**

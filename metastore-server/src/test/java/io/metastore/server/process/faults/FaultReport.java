@@ -24,7 +24,7 @@ final class FaultReport {
     private final Map<FaultKind, List<String>> injections = new EnumMap<>(FaultKind.class);
     private final Map<Failpoint, Integer> hits = new EnumMap<>(Failpoint.class);
     private final Map<String, Map<Outcome, Integer>> calls = new LinkedHashMap<>();
-    private final Map<String, Map<Outcome, Integer>> callsByWork = new LinkedHashMap<>();
+    private final Map<String, Map<Outcome, Integer>> callsByWorkload = new LinkedHashMap<>();
     private final Map<String, Long> checks = new LinkedHashMap<>();
     private final List<Violation> violations = new ArrayList<>();
     private int rounds;
@@ -49,7 +49,7 @@ final class FaultReport {
         round.injections.forEach((kind, effects) -> effects.forEach(effect -> addInjection(kind, effect)));
         round.hits.forEach((failpoint, times) -> hits.merge(failpoint, times, Integer::sum));
         round.calls.forEach((request, outcomes) -> merge(calls, request, outcomes));
-        round.callsByWork.forEach((work, outcomes) -> merge(callsByWork, work, outcomes));
+        round.callsByWorkload.forEach((workload, outcomes) -> merge(callsByWorkload, workload, outcomes));
         round.checks.forEach(this::addChecks);
         round.violations.forEach(
                 found -> violations.add(new Violation(found.rule(), "seed %d: %s".formatted(seed, found.detail()))));
@@ -71,16 +71,16 @@ final class FaultReport {
     }
 
     /** Records the calls of all clients that ran one workload. */
-    void addCalls(String work, Collection<Call> made) {
-        for (Call call : made) {
+    void addCalls(String workload, Collection<Call> recorded) {
+        for (Call call : recorded) {
             String request = call.request().getClass().getSimpleName().replace("Request", "");
             merge(calls, request, Map.of(call.outcome(), 1));
-            merge(callsByWork, work, Map.of(call.outcome(), 1));
+            merge(callsByWorkload, workload, Map.of(call.outcome(), 1));
         }
     }
 
-    private static void merge(Map<String, Map<Outcome, Integer>> sums, String what, Map<Outcome, Integer> more) {
-        Map<Outcome, Integer> sum = sums.computeIfAbsent(what, any -> new EnumMap<>(Outcome.class));
+    private static void merge(Map<String, Map<Outcome, Integer>> sums, String label, Map<Outcome, Integer> more) {
+        Map<Outcome, Integer> sum = sums.computeIfAbsent(label, any -> new EnumMap<>(Outcome.class));
         more.forEach((outcome, number) -> sum.merge(outcome, number, Integer::sum));
     }
 
@@ -92,8 +92,8 @@ final class FaultReport {
                 .sum();
     }
 
-    void addChecks(String what, long number) {
-        checks.merge(what, number, Long::sum);
+    void addChecks(String label, long number) {
+        checks.merge(label, number, Long::sum);
     }
 
     void addViolations(Collection<Violation> found) {
@@ -129,8 +129,8 @@ final class FaultReport {
 
     /** Returns the totals that a fault test plan requires. */
     private String totals() {
-        int atOnce = injected(FaultKind.POWER_CUT_ALL);
-        return ("%d rounds, each on a new cluster of %d; %d faults injected and verified, with %d processes ended by"
+        int clusterPowerCuts = injected(FaultKind.POWER_CUT_ALL);
+        return ("%d rounds, each on a new cluster of %d; %d faults injected and verified, with %d processes stopped by"
                                 + " kill -9 and %d power cuts, %d of them of all members at once; %d calls, %d watches with"
                                 + " %d events; violations: %d.")
                         .formatted(
@@ -141,19 +141,19 @@ final class FaultReport {
                                 injected(FaultKind.POWER_CUT_LEADER)
                                         + injected(FaultKind.POWER_CUT_FOLLOWER)
                                         + injected(FaultKind.POWER_CUT_AT_FAILPOINT)
-                                        + atOnce,
-                                atOnce,
+                                        + clusterPowerCuts,
+                                clusterPowerCuts,
                                 operations(),
                                 watches,
                                 watchEvents,
                                 violations.size())
-                + hitsInShort();
+                + failpointSummary();
     }
 
-    private String hitsInShort() {
+    private String failpointSummary() {
         return hits.isEmpty()
                 ? ""
-                : " Members ended at %d of %d failpoints, at each %d times or more."
+                : " Members crashed at %d of %d failpoints, at least %d times at each."
                         .formatted(hits.size(), Failpoint.values().length, Collections.min(hits.values()));
     }
 
@@ -173,7 +173,7 @@ final class FaultReport {
         line(text, "%s", totals());
         violations.forEach(violation ->
                 line(text, "- %s", violation.toString().lines().findFirst().orElse("")));
-        table(text, "fault", "injected and verified", "last seen by");
+        table(text, "fault", "injected and verified", "last effect");
         injections.forEach((kind, effects) -> line(
                 text,
                 "| `%s` | %d | %s |",
@@ -182,10 +182,10 @@ final class FaultReport {
                 effects.get(effects.size() - 1).replace("|", "\\|")));
         table(text, "call", "outcomes");
         calls.forEach((request, outcomes) -> line(text, "| %s | %s |", request, outcomes));
-        table(text, "calls of clients for", "outcomes");
-        callsByWork.forEach((work, outcomes) -> line(text, "| %s | %s |", work, outcomes));
+        table(text, "workload", "outcomes");
+        callsByWorkload.forEach((workload, outcomes) -> line(text, "| %s | %s |", workload, outcomes));
         table(text, "checked", "number");
-        checks.forEach((what, number) -> line(text, "| %s | %d |", what, number));
+        checks.forEach((label, number) -> line(text, "| %s | %d |", label, number));
         try {
             Files.writeString(file, text.toString());
         } catch (IOException e) {
@@ -205,13 +205,13 @@ final class FaultReport {
         line(text, "%s", totals());
         injections.forEach((kind, effects) -> line(
                 text,
-                "  %-31s %3d injected and verified, last by: %s",
+                "  %-31s %3d injected and verified, last effect: %s",
                 kind,
                 effects.size(),
                 effects.get(effects.size() - 1)));
         calls.forEach((request, outcomes) -> line(text, "  %-26s %s", request, outcomes));
-        callsByWork.forEach((work, outcomes) -> line(text, "  %-26s %s", "for " + work, outcomes));
-        checks.forEach((what, number) -> line(text, "  %-26s %d", what, number));
+        callsByWorkload.forEach((workload, outcomes) -> line(text, "  %-26s %s", "for " + workload, outcomes));
+        checks.forEach((label, number) -> line(text, "  %-26s %d", label, number));
         line(text, "  %-26s %d", "violations", violations.size());
         violations.stream().limit(20).forEach(violation -> line(text, "    %s", violation));
         return text.toString();

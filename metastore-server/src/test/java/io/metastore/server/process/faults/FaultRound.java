@@ -43,10 +43,10 @@ final class FaultRound {
     static final int LEARNERS = Integer.getInteger("faults.learners", 0);
 
     /** The minimum number of acknowledged writes before the first fault, and again after the last. */
-    private static final long LEAST_WRITES = 100;
+    private static final long MIN_WRITES = 100;
 
     /** The timeout of the linearizability search for one register. */
-    private static final Duration SEARCH_BOUND = Duration.ofSeconds(10);
+    private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration DUMP_TIME = Duration.ofSeconds(2);
 
@@ -65,9 +65,9 @@ final class FaultRound {
      * @param seed the seed of the client workload
      * @param leases whether some clients use leases, whose expiry the round then awaits
      * @param eased whether clients slow down between faults; see {@link Pace}
-     * @param patience the time allowed after the last fault for members to converge and leases to expire
+     * @param recoveryTimeout the time allowed after the last fault for members to converge and leases to expire
      */
-    record Plan(int members, long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration patience) {
+    record Plan(int members, long seed, List<FaultStep> schedule, boolean leases, boolean eased, Duration recoveryTimeout) {
 
         Plan {
             schedule = List.copyOf(schedule);
@@ -88,22 +88,22 @@ final class FaultRound {
     void run() {
         report.addRound(plan.members());
         try (PeerNetwork network = new PeerNetwork();
-                MemberMachines machines = MemberMachines.make(directory, plan.members(), plan.schedule());
+                MemberMachines machines = MemberMachines.create(directory, plan.members(), plan.schedule());
                 ProcessCluster cluster = new ProcessCluster(program, directory, plan.members(), network::proxyOf)) {
-            machines.equip(cluster);
+            machines.configure(cluster);
             cluster.start();
             startLearners(cluster, network);
             try (ClusterLoad load = new ClusterLoad(cluster, plan.seed(), plan.leases(), pace)) {
                 load.start();
-                load.awaitWrites(LEAST_WRITES, plan.patience());
-                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines, program, directory);
+                load.awaitWrites(MIN_WRITES, plan.recoveryTimeout());
+                Nemesis nemesis = new Nemesis(new FaultContext(cluster, load), network, machines, program, directory);
                 try {
                     if (runSchedule(nemesis, cluster)) {
-                        load.awaitWrites(LEAST_WRITES, plan.patience());
+                        load.awaitWrites(MIN_WRITES, plan.recoveryTimeout());
                     }
-                } catch (AssertionError cannotGoOn) {
+                } catch (AssertionError fatal) {
                     dumpThreads(cluster);
-                    throw cannotGoOn;
+                    throw fatal;
                 } finally {
                     report.addViolations(nemesis.violations());
                     report.addKilled(nemesis.killed());
@@ -124,17 +124,17 @@ final class FaultRound {
     private boolean runSchedule(Nemesis nemesis, ProcessCluster cluster) {
         for (FaultStep step : plan.schedule()) {
             try {
-                pace.hurry();
+                pace.burst();
                 String effect = nemesis.run(step);
                 report.addInjection(step.kind(), effect);
                 step.failpoint().ifPresent(report::addHit);
                 System.out.printf("seed %d, %s: %s%n", plan.seed(), step, effect);
             } catch (AssertionError failure) {
-                String what = step + ": " + failure.getMessage();
-                if (findServing(cluster, what)) {
+                String description = step + ": " + failure.getMessage();
+                if (findServing(cluster, description)) {
                     throw failure;
                 }
-                System.out.printf("seed %d, %s%n", plan.seed(), what);
+                System.out.printf("seed %d, %s%n", plan.seed(), description);
                 return false;
             }
             if (!findServing(cluster, step.toString())) {
@@ -154,7 +154,7 @@ final class FaultRound {
             } else {
                 report.addViolations(List.of(new Violation(
                         Rule.MEMBER_STAYS_UP,
-                        "%s: member %d has ended with exit code %d, see %s"
+                        "%s: member %d exited with code %d, see %s"
                                 .formatted(after, i, member.exitCode(), member.dataDir()))));
             }
         }
@@ -163,20 +163,20 @@ final class FaultRound {
 
     /** Returns the history of all changes. */
     private EventLog check(ClusterLoad load) {
-        Patience patience = new Patience(plan.patience());
+        SharedTimeout recoveryTimeout = new SharedTimeout(plan.recoveryTimeout());
         Convergence convergence =
-                new Convergence(serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, patience);
-        convergence.awaitEndOfLeases();
+                new Convergence(serving.stream().map(load::channel).toList(), plan.members() + LEARNERS, recoveryTimeout);
+        convergence.awaitLeaseExpiry();
         long revision = convergence.awaitHashes();
         convergence.awaitMemberLists();
         report.addViolations(convergence.violations());
         report.addChecks("member lists compared", serving.size());
         for (int member : serving) {
             for (ResumingWatch watch : load.watches(member)) {
-                if (!patience.suffices(time -> watch.reaches(revision, time))) {
+                if (!recoveryTimeout.await(time -> watch.reaches(revision, time))) {
                     report.addViolations(List.of(new Violation(
                             Rule.WATCH_IS_COMPLETE,
-                            "told up to revision %d only, of %d".formatted(watch.lastRevision(), revision))));
+                            "the watch reached only revision %d of %d".formatted(watch.lastRevision(), revision))));
                 }
             }
         }
@@ -194,20 +194,20 @@ final class FaultRound {
         }
         report.addChecks("watches checked", records.size());
 
-        Map<String, List<Call>> callsByWork = load.calls();
-        callsByWork.forEach(report::addCalls);
-        List<Call> calls = callsByWork.values().stream().flatMap(List::stream).toList();
+        Map<String, List<Call>> callsByWorkload = load.calls();
+        callsByWorkload.forEach(report::addCalls);
+        List<Call> calls = callsByWorkload.values().stream().flatMap(List::stream).toList();
         List<LeaseUse> leases = load.leases();
-        Set<Long> mortal = leases.stream().map(LeaseUse::id).collect(Collectors.toSet());
-        report.addViolations(RevisionChecker.check(calls, log, mortal));
+        Set<Long> expiring = leases.stream().map(LeaseUse::id).collect(Collectors.toSet());
+        report.addViolations(RevisionChecker.check(calls, log, expiring));
         report.addViolations(LeaseChecker.check(leases, log, arrivals(load)));
         report.addChecks("leases checked", leases.size());
         report.addChecks("calls checked by revision", calls.size());
 
-        RegisterHistories registers = RegisterHistories.check(calls, log, RegisterWorkload.PREFIX, SEARCH_BOUND);
+        RegisterHistories registers = RegisterHistories.check(calls, log, RegisterWorkload.PREFIX, SEARCH_TIMEOUT);
         report.addViolations(registers.violations());
         report.addChecks("registers searched", registers.searched());
-        report.addChecks("calls on them", registers.calls());
+        report.addChecks("register calls", registers.calls());
         report.addChecks("searches undecided", registers.undecided());
 
         for (int member : serving) {
@@ -243,8 +243,8 @@ final class FaultRound {
     private static List<Violation> differences(String member, ManagedChannel channel, EventLog log) {
         try {
             return new StateComparison(member, channel, log).compare(Workload.leases());
-        } catch (StatusRuntimeException noAnswer) {
-            return List.of(new Violation(Rule.SERVES_AFTER_HEALING, member + " does not tell its state: " + noAnswer));
+        } catch (StatusRuntimeException noResponse) {
+            return List.of(new Violation(Rule.SERVES_AFTER_HEALING, member + " did not return its state: " + noResponse));
         }
     }
 

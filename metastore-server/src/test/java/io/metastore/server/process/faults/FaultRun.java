@@ -21,7 +21,7 @@ final class FaultRun {
     private final AtomicLong nextSeed;
     private final Map<Long, FaultReport> reports = new ConcurrentSkipListMap<>();
     /** Set when a round finds a violation or fails. No further round starts. */
-    private volatile boolean over;
+    private volatile boolean stopped;
 
     /** One round on a new cluster. */
     @FunctionalInterface
@@ -39,17 +39,17 @@ final class FaultRun {
 
     /** Runs at least one round per cluster, and starts more until the time limit, the round limit or a violation. */
     void run(int clusters, Duration time, long maxRounds) throws Exception {
-        AtomicLong begun = new AtomicLong(clusters);
+        AtomicLong startedRounds = new AtomicLong(clusters);
         long end = System.nanoTime() + time.toNanos();
-        Callable<Void> oneAfterTheOther = () -> {
+        Callable<Void> runRounds = () -> {
             do {
                 runNext();
-            } while (!over && System.nanoTime() - end < 0 && begun.incrementAndGet() <= maxRounds);
+            } while (!stopped && System.nanoTime() - end < 0 && startedRounds.incrementAndGet() <= maxRounds);
             return null;
         };
         ExecutorService threads = Executors.newFixedThreadPool(clusters);
         try {
-            for (Future<Void> cluster : threads.invokeAll(Collections.nCopies(clusters, oneAfterTheOther))) {
+            for (Future<Void> cluster : threads.invokeAll(Collections.nCopies(clusters, runRounds))) {
                 cluster.get();
             }
         } finally {
@@ -71,11 +71,11 @@ final class FaultRun {
         try {
             round.run(seed, report);
         } catch (AssertionError | RuntimeException failure) {
-            over = true;
+            stopped = true;
             throw new AssertionError("the round of seed " + seed, failure);
         } finally {
             if (!report.violations().isEmpty()) {
-                over = true;
+                stopped = true;
             }
             reports.put(seed, report);
             System.out.printf(

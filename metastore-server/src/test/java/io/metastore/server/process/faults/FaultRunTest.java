@@ -29,7 +29,7 @@ class FaultRunTest {
 
         assertThat(run.report().rounds()).isEqualTo(2);
         assertThat(run.report().injected()).isEqualTo(2);
-        assertThat(run.report().toString()).contains("last by: seed 8");
+        assertThat(run.report().toString()).contains("last effect: seed 8");
     }
 
     @Test

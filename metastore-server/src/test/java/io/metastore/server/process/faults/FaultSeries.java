@@ -38,13 +38,13 @@ final class FaultSeries {
                 .withEnvironment("METASTORE_HEAP", "160m")
                 .withJavaOption(System.getProperty("faults.java", ""));
         FaultRun run = new FaultRun(firstSeed, (seed, report) -> {
-            Path own = directory.resolve("seed-" + seed);
-            System.out.printf("%s, seed %d, in %s%n", name, seed, own);
+            Path roundDirectory = directory.resolve("seed-" + seed);
+            System.out.printf("%s, seed %d, in %s%n", name, seed, roundDirectory);
             FaultRound.Plan plan =
                     new FaultRound.Plan(members, seed, schedules.apply(seed), true, EASED, RECOVERY_TIMEOUT);
-            new FaultRound(program, own, plan, report).run();
+            new FaultRound(program, roundDirectory, plan, report).run();
             if (report.violations().isEmpty()) {
-                FileTrees.delete(own); // a long run would fill the disk
+                FileTrees.delete(roundDirectory); // a long run would fill the disk
             }
         });
         long began = System.nanoTime();
@@ -54,7 +54,7 @@ final class FaultSeries {
             System.out.println(name + ", from seed " + firstSeed + ": " + run.report());
         }
         FaultReport report = run.report();
-        String how = "On %s, on %d processors, %d minutes, seeds %d to %d, `%s`:"
+        String heading = "On %s, on %d processors, %d minutes, seeds %d to %d, `%s`:"
                 .formatted(
                         LocalDate.now(),
                         Runtime.getRuntime().availableProcessors(),
@@ -63,7 +63,7 @@ final class FaultSeries {
                         firstSeed + report.rounds() - 1,
                         options());
         Optional.ofNullable(System.getProperty("faults.report"))
-                .ifPresent(file -> report.writeMarkdown(Path.of(file), how));
+                .ifPresent(file -> report.writeMarkdown(Path.of(file), heading));
         return report;
     }
 

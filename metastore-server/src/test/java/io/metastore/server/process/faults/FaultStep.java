@@ -12,17 +12,17 @@ import java.util.Random;
 /**
  * One entry of a schedule.
  *
- * @param lasting the fault's minimum duration, extended until its effect is visible
+ * @param duration the fault's minimum duration, extended until its effect is visible
  * @param delay the delay of each chunk on a slow link, or of a thread at a failpoint
  * @param which selects the affected follower
  * @param reset whether a cut link resets connections instead of holding their data
  */
 record FaultStep(
-        FaultKind kind, Duration lasting, Duration delay, int which, boolean reset, Optional<Failpoint> failpoint) {
+        FaultKind kind, Duration duration, Duration delay, int which, boolean reset, Optional<Failpoint> failpoint) {
 
     /** A source of random choices that is the same whenever this step runs. */
     Random random() {
-        return new Random(delay.toMillis() * 10_000 + lasting.toMillis());
+        return new Random(delay.toMillis() * 10_000 + duration.toMillis());
     }
 
     /** Returns a schedule determined by the seed, in which every kind occurs once before any repeats. */
@@ -35,7 +35,7 @@ record FaultStep(
                 kinds.addAll(possible);
                 Collections.shuffle(kinds, random);
             }
-            schedule.add(any(kinds.remove(0), random));
+            schedule.add(randomStep(kinds.remove(0), random));
         }
         return schedule;
     }
@@ -43,7 +43,7 @@ record FaultStep(
     /** Returns one step per kind, in order, with parameters drawn from the seed. */
     static List<FaultStep> inOrder(long seed, List<FaultKind> kinds) {
         Random random = new Random(seed);
-        return kinds.stream().map(kind -> any(kind, random)).toList();
+        return kinds.stream().map(kind -> randomStep(kind, random)).toList();
     }
 
     /**
@@ -57,13 +57,13 @@ record FaultStep(
         List<FaultStep> schedule = new ArrayList<>();
         for (Failpoint failpoint : failpoints) {
             boolean cut = disks && (seed + failpoint.ordinal()) % 3 == 0;
-            FaultStep any = any(cut ? FaultKind.POWER_CUT_AT_FAILPOINT : FaultKind.KILL_AT_FAILPOINT, random);
+            FaultStep any = randomStep(cut ? FaultKind.POWER_CUT_AT_FAILPOINT : FaultKind.KILL_AT_FAILPOINT, random);
             schedule.add(new FaultStep(any.kind, any.delay, any.delay, any.which, any.reset, Optional.of(failpoint)));
         }
         return schedule;
     }
 
-    private static FaultStep any(FaultKind kind, Random random) {
+    private static FaultStep randomStep(FaultKind kind, Random random) {
         return new FaultStep(
                 kind,
                 Duration.ofMillis(300 + random.nextInt(2_500)),

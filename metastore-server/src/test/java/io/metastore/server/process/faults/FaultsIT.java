@@ -39,7 +39,7 @@ class FaultsIT {
     @Test
     void historyIsConsistentUnderAllFaults(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
         ProcFs.assumeMounted();
-        Set<FaultKind> kinds = Means.possible(directory);
+        Set<FaultKind> kinds = Capability.possible(directory);
         kinds.removeIf(kind -> !kind.fits(FaultRound.MEMBERS, FaultRound.LEARNERS));
         String names = System.getProperty("faults.kinds");
         if (names != null) {
@@ -49,7 +49,7 @@ class FaultsIT {
             kinds.removeIf(FaultKind::isSlow);
         }
         assertThat(kinds)
-                .as("kinds that %d members can meet here", FaultRound.MEMBERS)
+                .as("fault kinds available for %d members on this machine", FaultRound.MEMBERS)
                 .isNotEmpty();
         int steps = Integer.getInteger("faults.steps", FaultSeries.TIME.isZero() ? SHORT_ROUND_STEPS : kinds.size());
 

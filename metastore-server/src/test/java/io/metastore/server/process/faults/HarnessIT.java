@@ -49,7 +49,7 @@ class HarnessIT {
 
         assertThat(IntStream.range(0, MAX_ROUNDS).anyMatch(number -> round(old, number).violations().stream()
                         .anyMatch(found -> found.rule() == Rule.WATCH_PROGRESS_IS_A_BOOKMARK)))
-                .as("progress before its events")
+                .as("a progress notification overtakes events")
                 .isTrue();
     }
 
@@ -58,13 +58,13 @@ class HarnessIT {
         FaultStep step =
                 FaultStep.inOrder(SEED, List.of(FaultKind.LEADER_ALONE)).get(0);
         try (PeerNetwork network = new PeerNetwork();
-                MemberMachines machines = MemberMachines.make(directory, 3, List.of(step));
+                MemberMachines machines = MemberMachines.create(directory, 3, List.of(step));
                 ProcessCluster cluster = new ProcessCluster(Binaries.etcd(), directory, 3)) {
             cluster.members().forEach(network::proxyOf); // unused: no member advertises its proxy
             try (ClusterLoad load = new ClusterLoad(cluster.start(), SEED, false, new Pace(false))) {
-                Nemesis nemesis = new Nemesis(new Scene(cluster, load), network, machines, Binaries.etcd(), directory);
+                Nemesis nemesis = new Nemesis(new FaultContext(cluster, load), network, machines, Binaries.etcd(), directory);
 
-                assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("stops something");
+                assertThatThrownBy(() -> nemesis.run(step)).hasMessageContaining("blocks traffic");
             }
         }
     }

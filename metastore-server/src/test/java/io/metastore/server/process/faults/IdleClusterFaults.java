@@ -37,7 +37,7 @@ final class IdleClusterFaults {
         AdminClient admin = new AdminClient(lost);
         admin.promote(promoted);
         admin.remove(removed);
-        Eventually.await(Scene.WORK_BOUND, () -> "the removed member exits", () -> !removed.isAlive());
+        Eventually.await(FaultContext.WORK_TIMEOUT, () -> "the removed member exits", () -> !removed.isAlive());
         admin.put("after the removal");
         lost.kill();
 

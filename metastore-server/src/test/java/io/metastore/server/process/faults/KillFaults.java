@@ -10,13 +10,13 @@ import java.util.Set;
 /** Faults that kill or pause member processes. */
 final class KillFaults {
 
-    private final Scene scene;
+    private final FaultContext context;
     private final ClusterLoad load;
     private int killed;
 
-    KillFaults(Scene scene) {
-        this.scene = scene;
-        this.load = scene.load();
+    KillFaults(FaultContext context) {
+        this.context = context;
+        this.load = context.load();
     }
 
     /** Returns the number of plain SIGKILLs, excluding those that are part of a power cut or corruption. */
@@ -24,52 +24,52 @@ final class KillFaults {
         return killed;
     }
 
-    String kill(FaultStep step, Set<Integer> doomed, int leader) {
-        String effect = end(step, doomed);
+    String kill(FaultStep step, Set<Integer> victims, int leader) {
+        String effect = killAndVerify(step, victims);
         if (step.kind() == FaultKind.KILL_LEADER) {
-            effect += ", " + scene.awaitOtherLeader(step, leader);
+            effect += ", " + context.awaitOtherLeader(step, leader);
         }
-        scene.last(step, doomed);
-        scene.restart(step, doomed);
+        context.sustain(step, victims);
+        context.restart(step, victims);
         return effect;
     }
 
     String killLearner(FaultStep step) {
         ProcessMember learner =
-                scene.learners().get(step.which() % scene.learners().size());
+                context.learners().get(step.which() % context.learners().size());
         learner.kill();
         killed++;
         String effect = "exit code " + learner.exitCode();
-        scene.last(step, Set.of());
+        context.sustain(step, Set.of());
         learner.start();
         return effect;
     }
 
     /** Kills the members without restarting them. */
-    String end(FaultStep step, Set<Integer> doomed) {
-        scene.kill(doomed);
-        killed += doomed.size();
-        doomed.forEach(member -> Scene.require(!load.answers(member, true), step, "killed and answers"));
+    String killAndVerify(FaultStep step, Set<Integer> victims) {
+        context.kill(victims);
+        killed += victims.size();
+        victims.forEach(member -> FaultContext.require(!load.responds(member, true), step, "the killed member still responds"));
         return "exit codes "
-                + doomed.stream().map(i -> scene.member(i).exitCode()).toList();
+                + victims.stream().map(i -> context.member(i).exitCode()).toList();
     }
 
     String pause(FaultStep step, int victim, int leader) {
-        scene.member(victim).pause();
+        context.member(victim).pause();
         String effect;
         try {
             Eventually.await(
-                    Scene.EFFECT_BOUND, () -> "the process is stopped", () -> stateOf(scene.member(victim)) == 'T');
-            Scene.require(!load.answers(victim, true), step, "paused and answers");
-            effect = "process state T, no answer";
+                    FaultContext.EFFECT_TIMEOUT, () -> "the process is stopped", () -> stateOf(context.member(victim)) == 'T');
+            FaultContext.require(!load.responds(victim, true), step, "the paused member still responds");
+            effect = "process state T, no response";
             if (victim == leader) {
-                effect += ", " + scene.awaitOtherLeader(step, leader);
+                effect += ", " + context.awaitOtherLeader(step, leader);
             }
-            scene.last(step, Set.of(victim));
+            context.sustain(step, Set.of(victim));
         } finally {
-            scene.member(victim).resume();
+            context.member(victim).resume();
         }
-        scene.awaitAllServe(step);
+        context.awaitAllServe(step);
         return effect;
     }
 

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 /** Finds the leader from the members' own status. */
 final class Leadership {
 
-    private static final Duration BOUND = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final List<ManagedChannel> channels;
 
@@ -27,31 +27,31 @@ final class Leadership {
     /** Waits until all members report the same leader and term, and returns that leader. */
     int await() {
         int[] found = new int[1];
-        Eventually.await(BOUND, () -> "all members agree on who leads", () -> {
-            List<StatusResponse> answers = IntStream.range(0, channels.size())
+        Eventually.await(TIMEOUT, () -> "all members agree on the leader", () -> {
+            List<StatusResponse> responses = IntStream.range(0, channels.size())
                     .mapToObj(this::requestStatus)
                     .toList();
-            long leader = answers.get(0).getLeader();
-            long term = answers.get(0).getRaftTerm();
-            found[0] = IntStream.range(0, answers.size())
-                    .filter(i -> answers.get(i).getHeader().getMemberId() == leader)
+            long leader = responses.get(0).getLeader();
+            long term = responses.get(0).getRaftTerm();
+            found[0] = IntStream.range(0, responses.size())
+                    .filter(i -> responses.get(i).getHeader().getMemberId() == leader)
                     .findFirst()
                     .orElseThrow();
-            return answers.stream().allMatch(each -> each.getLeader() == leader && each.getRaftTerm() == term);
+            return responses.stream().allMatch(each -> each.getLeader() == leader && each.getRaftTerm() == term);
         });
         return found[0];
     }
 
     /** Returns one of these members that reports itself as leader. */
     OptionalInt among(Collection<Integer> members) {
-        return members.stream().mapToInt(Integer::intValue).filter(this::leads).findFirst();
+        return members.stream().mapToInt(Integer::intValue).filter(this::isLeader).findFirst();
     }
 
-    private boolean leads(int member) {
+    private boolean isLeader(int member) {
         try {
             StatusResponse status = requestStatus(member);
             return status.getLeader() == status.getHeader().getMemberId();
-        } catch (StatusRuntimeException noAnswer) {
+        } catch (StatusRuntimeException noResponse) {
             return false;
         }
     }

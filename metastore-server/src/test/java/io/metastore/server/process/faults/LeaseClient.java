@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class LeaseClient implements Runnable {
 
-    private static final long IDS_OF_A_CLIENT = 1_000_000;
+    private static final long IDS_PER_CLIENT = 1_000_000;
     private static final long DEADLINE_SECONDS = 2;
 
     private final int client;
@@ -57,12 +57,12 @@ final class LeaseClient implements Runnable {
     @Override
     public void run() {
         for (long number = 1; !stopped; number++) {
-            useOne(client * IDS_OF_A_CLIENT + IDS_OF_A_CLIENT + number);
-            letTimePass(Duration.ofMillis(50));
+            useLease(client * IDS_PER_CLIENT + IDS_PER_CLIENT + number);
+            sleep(Duration.ofMillis(50));
         }
     }
 
-    private void useOne(long id) {
+    private void useLease(long id) {
         List<Long> confirmed = new ArrayList<>();
         long ttl = 0;
         long sent = System.nanoTime();
@@ -73,7 +73,7 @@ final class LeaseClient implements Runnable {
                     .build());
             ttl = granted.getTTL();
             confirmed.add(sent);
-        } catch (StatusRuntimeException notAnswered) {
+        } catch (StatusRuntimeException noResponse) {
             // The lease may exist without keys, and must still expire.
             leases.add(new LeaseUse(id, 0, List.of(), Long.MAX_VALUE));
             return;
@@ -89,7 +89,7 @@ final class LeaseClient implements Runnable {
                             .build());
         }
         for (int i = random.nextInt(5); i > 0 && !stopped; i--) {
-            letTimePass(Duration.ofMillis(300 + random.nextInt(1_000)));
+            sleep(Duration.ofMillis(300 + random.nextInt(1_000)));
             sent = System.nanoTime();
             if (keptAlive(id)) {
                 confirmed.add(sent);
@@ -105,15 +105,15 @@ final class LeaseClient implements Runnable {
 
     private boolean keptAlive(long id) {
         try {
-            var answers = ClientCalls.blockingBidiStreamingCall(
+            var stream = ClientCalls.blockingBidiStreamingCall(
                     anyChannel(),
                     LeaseGrpc.getLeaseKeepAliveMethod(),
                     CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS));
-            answers.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-            LeaseKeepAliveResponse answer = answers.read();
-            answers.cancel("one is enough", null);
-            return answer != null && answer.getTTL() > 0;
-        } catch (StatusRuntimeException | StatusException notAnswered) {
+            stream.write(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+            LeaseKeepAliveResponse response = stream.read();
+            stream.cancel("only one response is needed", null);
+            return response != null && response.getTTL() > 0;
+        } catch (StatusRuntimeException | StatusException noResponse) {
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -124,7 +124,7 @@ final class LeaseClient implements Runnable {
     private void revoke(long id) {
         try {
             lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
-        } catch (StatusRuntimeException notAnswered) {
+        } catch (StatusRuntimeException noResponse) {
             // The lease then expires instead.
         }
     }
@@ -138,7 +138,7 @@ final class LeaseClient implements Runnable {
     }
 
     /** Sleeps to use up part of the lease's TTL. */
-    private void letTimePass(Duration time) {
+    private void sleep(Duration time) {
         Eventually.holds(time, () -> stopped);
     }
 }

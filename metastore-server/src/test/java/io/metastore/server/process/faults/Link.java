@@ -48,9 +48,9 @@ final class Link {
         return to;
     }
 
-    synchronized void become(State next, Duration delayOfSlow) {
+    synchronized void setState(State next, Duration chunkDelay) {
         state = next;
-        delay = delayOfSlow;
+        delay = chunkDelay;
         notifyAll();
     }
 
@@ -73,15 +73,15 @@ final class Link {
 
     /** Blocks until the bytes may be forwarded. */
     void pass(int bytes) throws IOException {
-        long lateNanos = admit(bytes, false);
-        if (lateNanos > 0) {
-            LockSupport.parkNanos(lateNanos);
+        long delayNanos = admit(bytes, false);
+        if (delayNanos > 0) {
+            LockSupport.parkNanos(delayNanos);
             admit(bytes, true);
         }
     }
 
     /** Returns the nanoseconds to wait before forwarding the bytes, or 0 to forward them now. */
-    private synchronized long admit(int bytes, boolean late) throws IOException {
+    private synchronized long admit(int bytes, boolean alreadyDelayed) throws IOException {
         if (state == State.HELD) {
             stopped++;
         }
@@ -92,7 +92,7 @@ final class Link {
             stopped++;
             throw new IOException("cut");
         }
-        if (state == State.SLOW && !late) {
+        if (state == State.SLOW && !alreadyDelayed) {
             delayed++;
             return delay.toNanos();
         }

@@ -33,25 +33,25 @@ final class LiveCorruptionFaults {
     private static final Duration EXIT_WAIT = Duration.ofSeconds(2);
     private static final Pattern CORRUPTION = Pattern.compile("is damaged|[Cc]orrupt|checksum mismatch");
 
-    private final Scene scene;
-    private final DamageFaults damage;
+    private final FaultContext context;
+    private final OfflineCorruptionFaults offlineCorruption;
 
-    LiveCorruptionFaults(Scene scene, DamageFaults damage) {
-        this.scene = scene;
-        this.damage = damage;
+    LiveCorruptionFaults(FaultContext context, OfflineCorruptionFaults offlineCorruption) {
+        this.context = context;
+        this.offlineCorruption = offlineCorruption;
     }
 
     /** Corrupts entries that the leader must read from disk for a lagging follower. */
     String corruptLog(FaultStep step, int leader, int follower) {
-        Path log = scene.member(leader).dataDir().resolve("member/raft/log");
+        Path log = context.member(leader).dataDir().resolve("member/raft/log");
         awaitSnapshots(step, leader, 1); // the log now keeps new entries for two snapshot intervals
-        scene.kill(Set.of(follower));
-        long first = scene.appliedIndex(leader) + CACHE_MARGIN;
+        context.kill(Set.of(follower));
+        long first = context.appliedIndex(leader) + CACHE_MARGIN;
         long last = first + CORRUPTED_ENTRIES;
         Eventually.await(
                 LAG_TIMEOUT,
                 () -> step + ": the follower lags",
-                () -> scene.appliedIndex(leader) > last + CACHE_MARGIN);
+                () -> context.appliedIndex(leader) > last + CACHE_MARGIN);
         return corruptDuringCatchUp(step, leader, follower, () -> {
             List<BitFlips.Range> needed = LogBits.payloads(log, first, last);
             // If this thread was delayed, a snapshot may have truncated those entries.
@@ -61,42 +61,42 @@ final class LiveCorruptionFaults {
 
     /** Corrupts the snapshot that the leader must send to a follower whose entries it no longer has. */
     String corruptSnapshot(FaultStep step, int leader, int follower) {
-        ProcessMember sender = scene.member(leader);
-        scene.kill(Set.of(follower));
+        ProcessMember sender = context.member(leader);
+        context.kill(Set.of(follower));
         awaitSnapshots(step, leader, 3);
         return corruptDuringCatchUp(step, leader, follower, () -> snapshotFiles(sender));
     }
 
     String corruptTables(FaultStep step, int victim) {
-        Path state = scene.member(victim).dataDir().resolve("member/state");
-        int logged = scene.member(victim).logOfThisStart().length();
+        Path state = context.member(victim).dataDir().resolve("member/state");
+        int logged = context.member(victim).logOfThisStart().length();
         // Client reads keep every block cached. Pause them, so that defragmentation leaves uncached tables.
-        scene.load().pace().suspend();
-        DamageFaults.readEverything(scene.load().channel(victim));
+        context.load().pace().suspend();
+        OfflineCorruptionFaults.readEverything(context.load().channel(victim));
         BitFlips flips = flip(step, TABLE_BITS, () -> StateBits.tables(state));
-        DamageFaults.readEverything(scene.load().channel(victim));
-        scene.load().pace().resume();
+        OfflineCorruptionFaults.readEverything(context.load().channel(victim));
+        context.load().pace().resume();
         return flips + ", " + replace(step, victim, logged);
     }
 
     private String corruptDuringCatchUp(
             FaultStep step, int leader, int follower, Callable<List<BitFlips.Range>> ranges) {
         // Further writes would replace the corrupted data with a new snapshot while the follower starts.
-        scene.load().pace().suspend();
-        int logged = scene.member(leader).logOfThisStart().length();
+        context.load().pace().suspend();
+        int logged = context.member(leader).logOfThisStart().length();
         BitFlips flips = flip(step, CATCH_UP_BITS, ranges);
-        scene.member(follower).start();
-        scene.load().pace().resume();
-        String source = scene.member(follower).logOfThisStart().contains("snapshot loaded") ? "a snapshot" : "a log";
+        context.member(follower).start();
+        context.load().pace().resume();
+        String source = context.member(follower).logOfThisStart().contains("snapshot loaded") ? "a snapshot" : "a log";
         return "%s, the follower caught up from %s, %s".formatted(flips, source, replace(step, leader, logged));
     }
 
     private void awaitSnapshots(FaultStep step, int member, int count) {
-        int target = scene.member(member).snapshotsTaken() + count;
+        int target = context.member(member).snapshotsTaken() + count;
         Eventually.await(
                 LAG_TIMEOUT,
                 () -> step + ": snapshots of member " + member,
-                () -> scene.member(member).snapshotsTaken() >= target);
+                () -> context.member(member).snapshotsTaken() >= target);
     }
 
     private static List<BitFlips.Range> snapshotFiles(ProcessMember member) throws IOException {
@@ -109,9 +109,9 @@ final class LiveCorruptionFaults {
     /** Retries, because the running member creates and deletes these files. */
     private static BitFlips flip(FaultStep step, int bits, Callable<List<BitFlips.Range>> ranges) {
         try {
-            return Eventually.answer(Scene.WORK_BOUND, () -> {
+            return Eventually.answer(FaultContext.WORK_TIMEOUT, () -> {
                 BitFlips flips = BitFlips.among(ranges.call(), bits, step.random());
-                flips.inflict();
+                flips.apply();
                 return flips;
             });
         } catch (Exception failure) {
@@ -121,20 +121,20 @@ final class LiveCorruptionFaults {
 
     /** @param logged the length of the member's log before the corruption */
     private String replace(FaultStep step, int victim, int logged) {
-        ProcessMember member = scene.member(victim);
-        boolean exited = member.endsWithin(EXIT_WAIT);
+        ProcessMember member = context.member(victim);
+        boolean exited = member.exitsWithin(EXIT_WAIT);
         boolean reported = CORRUPTION.matcher(member.logOfThisStart()).find(logged);
         if (exited && (!reported || member.exitCode() == 0)) {
-            scene.violated(
-                    Rule.DAMAGE_IS_REPORTED,
+            context.violated(
+                    Rule.CORRUPTION_IS_REPORTED,
                     "%s: member %d exited without a cause:%n%s".formatted(step, victim, member.logTail()));
         }
         String effect = (reported ? "reported, " : "not reported, ")
                 + (exited ? "exit code " + member.exitCode() : "kept running");
         member.kill();
-        scene.last(step, Set.of(victim));
-        damage.removeAndAdd(step, victim);
-        scene.restart(step, Set.of(victim));
+        context.sustain(step, Set.of(victim));
+        offlineCorruption.removeAndAdd(step, victim);
+        context.restart(step, Set.of(victim));
         return effect;
     }
 }

@@ -19,15 +19,15 @@ final class MemberMachines implements AutoCloseable {
     private final List<Trap> traps = new ArrayList<>();
 
     /** Must run before the members are created, because it may mount disks at their data directories (m1, m2, ...). */
-    static MemberMachines make(Path directory, int members, List<FaultStep> schedule) {
+    static MemberMachines create(Path directory, int members, List<FaultStep> schedule) {
         MemberMachines machines = new MemberMachines();
         try {
             Files.createDirectories(directory);
-            for (int i = 1; Means.DISKS.areNeededFor(schedule) && i <= members; i++) {
+            for (int i = 1; Capability.DISKS.isNeededFor(schedule) && i <= members; i++) {
                 machines.disks.add(
                         LoopDisk.create(directory.resolve("m%d.img".formatted(i)), directory.resolve("m" + i)));
             }
-            if (Means.PRELOAD.areNeededFor(schedule)) {
+            if (Capability.PRELOAD.isNeededFor(schedule)) {
                 Path library = Preload.compile(directory);
                 for (int i = 1; i <= members; i++) {
                     machines.preloads.add(Preload.of(library, directory.resolve("m%d.faults".formatted(i))));
@@ -46,7 +46,7 @@ final class MemberMachines implements AutoCloseable {
     }
 
     /** Configures the members to use these resources. Call it before they start. */
-    void equip(ProcessCluster cluster) {
+    void configure(ProcessCluster cluster) {
         for (int i = 0; i < preloads.size(); i++) {
             ProcessMember member = cluster.member(i);
             member.runBy(preloads.get(i).in(member.program()));

@@ -15,42 +15,42 @@ import java.util.stream.IntStream;
 /** Injects each scheduled fault, verifies its effect, heals it and checks that the cluster serves again. */
 final class Nemesis {
 
-    private final Scene scene;
+    private final FaultContext context;
     private final PeerNetwork network;
     private final KillFaults kills;
     private final NetworkFaults links;
     private final CombinedFaults combined;
     private final DiskFaults disks;
     private final ProcessFaults processes;
-    private final DamageFaults damage;
+    private final OfflineCorruptionFaults offlineCorruption;
     private final FailpointFaults failpoints;
-    private final LiveCorruptionFaults corruption;
+    private final LiveCorruptionFaults liveCorruption;
     private final ValueFileFaults valueFiles;
     private final RestartFaults restarts;
     private final Program program;
     private final Path directory;
 
     /** The program and the directory are for faults that start a separate cluster. */
-    Nemesis(Scene scene, PeerNetwork network, MemberMachines machines, Program program, Path directory) {
-        this.scene = scene;
+    Nemesis(FaultContext context, PeerNetwork network, MemberMachines machines, Program program, Path directory) {
+        this.context = context;
         this.network = network;
-        this.kills = new KillFaults(scene);
-        this.links = new NetworkFaults(scene, network);
-        this.combined = new CombinedFaults(scene, kills, links, network);
-        this.disks = new DiskFaults(scene, machines.disks());
-        this.processes = new ProcessFaults(scene, machines.preloads());
-        this.damage = new DamageFaults(scene);
-        this.failpoints = new FailpointFaults(scene, network, damage, machines.traps());
-        this.corruption = new LiveCorruptionFaults(scene, damage);
-        this.valueFiles = new ValueFileFaults(scene);
-        this.restarts = new RestartFaults(scene);
+        this.kills = new KillFaults(context);
+        this.links = new NetworkFaults(context, network);
+        this.combined = new CombinedFaults(context, kills, links, network);
+        this.disks = new DiskFaults(context, machines.disks());
+        this.processes = new ProcessFaults(context, machines.preloads());
+        this.offlineCorruption = new OfflineCorruptionFaults(context);
+        this.failpoints = new FailpointFaults(context, network, offlineCorruption, machines.traps());
+        this.liveCorruption = new LiveCorruptionFaults(context, offlineCorruption);
+        this.valueFiles = new ValueFileFaults(context);
+        this.restarts = new RestartFaults(context);
         this.program = program;
         this.directory = directory;
     }
 
     /** Returns the violations that are visible only during or just after a fault. */
     List<Violation> violations() {
-        return scene.violations();
+        return context.violations();
     }
 
     /** See {@link KillFaults#killed}. */
@@ -68,27 +68,27 @@ final class Nemesis {
     }
 
     private String inject(FaultStep step) throws IOException {
-        int leader = scene.load().leadership().await();
-        int follower = (leader + 1 + step.which()) % scene.everyone().size();
+        int leader = context.load().leadership().await();
+        int follower = (leader + 1 + step.which()) % context.voters().size();
         int either = step.reset() ? leader : follower;
         return switch (step.kind()) {
             case KILL_LEADER -> kills.kill(step, minority(leader), leader);
             case KILL_FOLLOWER -> kills.kill(step, minority(follower), leader);
-            case KILL_ALL -> kills.kill(step, scene.everyone(), leader);
+            case KILL_ALL -> kills.kill(step, context.voters(), leader);
             case PAUSE_LEADER -> kills.pause(step, leader, leader);
             case PAUSE_FOLLOWER -> kills.pause(step, follower, leader);
-            case LEADER_ALONE -> eachAlone(step, minority(leader), leader);
-            case FOLLOWER_ALONE -> eachAlone(step, minority(follower), leader);
-            case ALL_ALONE -> eachAlone(step, scene.everyone(), leader);
-            case LEADER_IN_MINORITY -> together(step, minority(leader), leader);
-            case FOLLOWERS_IN_MINORITY -> together(step, minority(follower), leader);
+            case LEADER_ALONE -> isolateEach(step, minority(leader), leader);
+            case FOLLOWER_ALONE -> isolateEach(step, minority(follower), leader);
+            case ALL_ALONE -> isolateEach(step, context.voters(), leader);
+            case LEADER_IN_MINORITY -> isolateGroup(step, minority(leader), leader);
+            case FOLLOWERS_IN_MINORITY -> isolateGroup(step, minority(follower), leader);
             case BRIDGE -> links.overlap(step, network.between(minority(leader), minority(leader + 3)));
             case RING ->
-                links.overlap(step, network.acrossTheRing(scene.everyone().size()));
+                links.overlap(step, network.acrossTheRing(context.voters().size()));
             case LEADER_NOT_HEARD -> links.partition(step, network.outOf(leader), leader);
             case LEADER_HEARS_NOTHING -> links.partition(step, network.into(leader), leader);
-            case LEADER_NOT_CALLED -> links.shutOut(step, leader);
-            case LEADER_SEEMS_DEAD -> links.feignExit(step, leader);
+            case LEADER_NOT_CALLED -> links.blockInbound(step, leader);
+            case LEADER_SEEMS_DEAD -> links.simulateExit(step, leader);
             case FOLLOWER_NOT_HEARD -> links.partition(step, network.outOf(follower), follower);
             case FOLLOWER_HEARS_NOTHING -> links.partition(step, network.into(follower), follower);
             case LEADER_AND_FOLLOWER_APART ->
@@ -102,29 +102,29 @@ final class Nemesis {
             case KILL_LEADER_WHILE_FOLLOWER_LAGS -> combined.killLeaderWhileFollowerLags(step, leader, follower);
             case POWER_CUT_LEADER -> disks.cutPower(step, minority(leader), leader);
             case POWER_CUT_FOLLOWER -> disks.cutPower(step, minority(follower), leader);
-            case POWER_CUT_ALL -> disks.cutPower(step, scene.everyone(), leader);
+            case POWER_CUT_ALL -> disks.cutPower(step, context.voters(), leader);
             case DISK_FAILS -> disks.fail(step, either);
             case DISK_NEARLY_FULL, DISK_FULL -> disks.fill(step, either);
             case LOG_SYNC_FAILS -> processes.failSync(step, either, "/raft/log/");
             case STATE_SYNC_FAILS -> processes.failSync(step, either, "/state/");
             case CLOCK_OF_ONE_JUMPS -> processes.jump(step, either);
             case CLOCKS_JUMP_APART -> processes.jumpApart(step, leader);
-            case LOG_BIT_FLIPS -> damage.flipInLog(step, either);
-            case STATE_BITS_FLIP -> damage.flipInState(step, either);
-            case LIVE_LOG_CORRUPTION -> corruption.corruptLog(step, leader, follower);
-            case LIVE_SNAPSHOT_CORRUPTION -> corruption.corruptSnapshot(step, leader, follower);
-            case LIVE_SST_CORRUPTION -> corruption.corruptTables(step, either);
+            case LOG_BIT_FLIPS -> offlineCorruption.flipInLog(step, either);
+            case STATE_BITS_FLIP -> offlineCorruption.flipInState(step, either);
+            case LIVE_LOG_CORRUPTION -> liveCorruption.corruptLog(step, leader, follower);
+            case LIVE_SNAPSHOT_CORRUPTION -> liveCorruption.corruptSnapshot(step, leader, follower);
+            case LIVE_SST_CORRUPTION -> liveCorruption.corruptTables(step, either);
             case LIVE_BLOB_CORRUPTION ->
-                onSeparateCluster(step, 1, own -> valueFiles.corruptBlobs(step, own.member(0)));
+                onSeparateCluster(step, 1, separate -> valueFiles.corruptBlobs(step, separate.member(0)));
             case LIVE_SPILL_CORRUPTION ->
-                onSeparateCluster(step, 1, own -> valueFiles.corruptSpillFile(step, own.member(0)));
+                onSeparateCluster(step, 1, separate -> valueFiles.corruptSpillFile(step, separate.member(0)));
             case OLDER_LOG -> restarts.olderLog(step, either);
             case FOREIGN_LOCALE -> restarts.foreignLocale(step, leader);
             case UNREACHABLE_NOTIFY_SOCKET -> restarts.unreachableNotifySocket(step, either);
             case KILL_LEARNER -> kills.killLearner(step);
             case KILL_IDLE_LEARNER -> onSeparateCluster(step, 1, IdleClusterFaults::killLearnerOfSoleVoter);
             case MISSED_PROMOTION -> onSeparateCluster(step, 3, IdleClusterFaults::missPromotion);
-            case KILL_AT_FAILPOINT, POWER_CUT_AT_FAILPOINT -> endAtFailpoint(step, leader);
+            case KILL_AT_FAILPOINT, POWER_CUT_AT_FAILPOINT -> crashAtFailpoint(step, leader);
         };
     }
 
@@ -134,35 +134,35 @@ final class Nemesis {
 
     /** The round's clients are suspended meanwhile, to leave the CPU to the new cluster. */
     private String onSeparateCluster(FaultStep step, int size, Scenario scenario) throws IOException {
-        Path own = Files.createTempDirectory(directory, step.kind() + "-");
-        scene.load().pace().suspend();
-        try (ProcessCluster cluster = new ProcessCluster(program, own, size)) {
+        Path separate = Files.createTempDirectory(directory, step.kind() + "-");
+        context.load().pace().suspend();
+        try (ProcessCluster cluster = new ProcessCluster(program, separate, size)) {
             return scenario.run(cluster.start());
         } finally {
-            scene.load().pace().resume();
+            context.load().pace().resume();
         }
     }
 
-    private String eachAlone(FaultStep step, Set<Integer> victims, int leader) {
+    private String isolateEach(FaultStep step, Set<Integer> victims, int leader) {
         return links.cutOff(step, victims, network.around(victims), leader);
     }
 
-    private String together(FaultStep step, Set<Integer> victims, int leader) {
-        return links.cutOff(step, victims, network.between(victims, scene.othersThan(victims)), leader);
+    private String isolateGroup(FaultStep step, Set<Integer> victims, int leader) {
+        return links.cutOff(step, victims, network.between(victims, context.votersExcept(victims)), leader);
     }
 
-    private String endAtFailpoint(FaultStep step, int leader) {
+    private String crashAtFailpoint(FaultStep step, int leader) {
         int victim = failpoints.hold(step);
         String effect = step.kind() == FaultKind.KILL_AT_FAILPOINT
                 ? kills.kill(step, Set.of(victim), leader)
                 : disks.cutPower(step, Set.of(victim), leader);
-        failpoints.tidyUp(step);
-        return "member %d stood at %s, %s".formatted(victim, step.failpoint().orElseThrow(), effect);
+        failpoints.cleanUp(step);
+        return "member %d blocked at %s, %s".formatted(victim, step.failpoint().orElseThrow(), effect);
     }
 
     /** Returns a largest minority that includes the given member. */
     private Set<Integer> minority(int first) {
-        int size = scene.everyone().size();
+        int size = context.voters().size();
         return IntStream.range(0, (size - 1) / 2)
                 .mapToObj(i -> (first + i) % size)
                 .collect(Collectors.toSet());

@@ -56,7 +56,7 @@ final class ObjectWorkload {
     }
 
     /** Must receive each successful or rejected call before the next request is generated. */
-    void told(Call call) {
+    void onResult(Call call) {
         if (call.response() instanceof RangeResponse listed) {
             follow((RangeRequest) call.request(), listed);
         } else if (call.response() instanceof TxnResponse changed) {
@@ -85,15 +85,15 @@ final class ObjectWorkload {
         }
     }
 
-    private void follow(TxnRequest listRequest, TxnResponse changed) {
-        ByteString key = listRequest.getCompare(0).getKey();
+    private void follow(TxnRequest request, TxnResponse changed) {
+        ByteString key = request.getCompare(0).getKey();
         modified.remove(key);
         if (!changed.getSucceeded()) {
             changed.getResponses(0)
                     .getResponseRange()
                     .getKvsList()
                     .forEach(kv -> modified.put(key, kv.getModRevision()));
-        } else if (listRequest.getSuccess(0).hasRequestPut()) {
+        } else if (request.getSuccess(0).hasRequestPut()) {
             modified.put(key, changed.getHeader().getRevision());
         }
     }

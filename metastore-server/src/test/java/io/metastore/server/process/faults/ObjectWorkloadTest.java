@@ -23,9 +23,9 @@ class ObjectWorkloadTest {
 
     @Test
     void allPagesUseRevisionOfFirstPage() {
-        answer(objects.next("c0-0"), listed(5, true));
+        respond(objects.next("c0-0"), listed(5, true));
         RangeRequest second = (RangeRequest) objects.next("c0-1");
-        answer(second, listed(9, true));
+        respond(second, listed(9, true));
         RangeRequest third = (RangeRequest) objects.next("c0-2");
 
         assertThat(second.getKey()).isEqualTo(LISTED.concat(ByteString.copyFrom(new byte[1])));
@@ -41,13 +41,13 @@ class ObjectWorkloadTest {
                 boolean wasListed = txn.getCompare(0).getKey().equals(LISTED);
                 assertThat(txn.getCompare(0).getModRevision()).isEqualTo(wasListed ? 4 : 0);
             } else {
-                answer(next, listed(5, false));
+                respond(next, listed(5, false));
             }
         }
     }
 
-    private void answer(Message request, RangeResponse response) {
-        objects.told(new Call("c0-0", 0, 0, request, 1, 2, Outcome.OK, response));
+    private void respond(Message request, RangeResponse response) {
+        objects.onResult(new Call("c0-0", 0, 0, request, 1, 2, Outcome.OK, response));
     }
 
     private static RangeResponse listed(long revision, boolean more) {

@@ -11,17 +11,17 @@ import java.util.concurrent.locks.LockSupport;
 final class Pace {
 
     /**
-     * Longer than {@link #REST}, so that no client is still pausing when a fault begins. A failpoint may be reached
+     * Longer than {@link #PAUSE}, so that no client is still pausing when a fault begins. A failpoint may be reached
      * later.
      */
     private static final Duration BEFORE_FAULT = Duration.ofMillis(150);
 
     private static final Duration INTO_FAULT = Duration.ofMillis(350);
-    private static final Duration REST = Duration.ofMillis(120);
+    private static final Duration PAUSE = Duration.ofMillis(120);
 
     private final boolean eased;
     private volatile boolean suspended;
-    private volatile long hurryUntilNanos = System.nanoTime();
+    private volatile long burstUntilNanos = System.nanoTime();
 
     /** @param eased false if clients always run at full speed */
     Pace(boolean eased) {
@@ -29,17 +29,17 @@ final class Pace {
     }
 
     /** Called by a client between a response and its next call. */
-    void keep() {
-        Eventually.holds(Scene.WORK_BOUND, () -> !suspended);
-        if (eased && System.nanoTime() - hurryUntilNanos > 0) {
-            LockSupport.parkNanos(REST.toNanos());
+    void throttle() {
+        Eventually.holds(FaultContext.WORK_TIMEOUT, () -> !suspended);
+        if (eased && System.nanoTime() - burstUntilNanos > 0) {
+            LockSupport.parkNanos(PAUSE.toNanos());
         }
     }
 
     /** Briefly switches the clients to full speed, and returns once they have reached it. */
-    void hurry() {
+    void burst() {
         if (eased) {
-            hurryUntilNanos = System.nanoTime() + BEFORE_FAULT.plus(INTO_FAULT).toNanos();
+            burstUntilNanos = System.nanoTime() + BEFORE_FAULT.plus(INTO_FAULT).toNanos();
             LockSupport.parkNanos(BEFORE_FAULT.toNanos());
         }
     }

@@ -41,13 +41,13 @@ final class PeerNetwork implements AutoCloseable {
                 // A process just forked for another cluster holds this JVM's sockets until it calls exec.
                 taken = inUse;
             } catch (IOException e) {
-                throw new AssertionError("no proxy before " + member.memberName(), e);
+                throw new AssertionError("cannot start a proxy for " + member.memberName(), e);
             }
         }
-        throw new AssertionError("no port for a proxy before " + member.memberName(), taken);
+        throw new AssertionError("no free port for the proxy of " + member.memberName(), taken);
     }
 
-    synchronized PeerProxy proxyBefore(int member) {
+    synchronized PeerProxy proxy(int member) {
         return proxies.get(member);
     }
 
@@ -57,17 +57,17 @@ final class PeerNetwork implements AutoCloseable {
 
     /** Returns the member's outbound links. */
     List<Link> outOf(int member) {
-        return others(member).stream().map(other -> link(member, other)).toList();
+        return peers(member).stream().map(other -> link(member, other)).toList();
     }
 
     /** Returns the member's inbound links. */
     List<Link> into(int member) {
-        return others(member).stream().map(other -> link(other, member)).toList();
+        return peers(member).stream().map(other -> link(other, member)).toList();
     }
 
     /** Returns the inbound and outbound links of these members. */
-    List<Link> around(Set<Integer> some) {
-        return where(link -> some.contains(link.from()) || some.contains(link.to()));
+    List<Link> around(Set<Integer> group) {
+        return where(link -> group.contains(link.from()) || group.contains(link.to()));
     }
 
     /** The links from one side to the other, and back. */
@@ -97,7 +97,7 @@ final class PeerNetwork implements AutoCloseable {
 
     /** Sets the state of the links. Cutting a link resets its connections. */
     void set(Collection<Link> changed, Link.State state, Duration delay) {
-        changed.forEach(link -> link.become(state, delay));
+        changed.forEach(link -> link.setState(state, delay));
         if (state == Link.State.CUT) {
             proxies.forEach(proxy -> proxy.reset(changed));
         }
@@ -129,13 +129,13 @@ final class PeerNetwork implements AutoCloseable {
         proxies.forEach(PeerProxy::close);
     }
 
-    private List<Integer> others(int member) {
-        List<Integer> others = new ArrayList<>();
+    private List<Integer> peers(int member) {
+        List<Integer> peers = new ArrayList<>();
         for (int i = 0; i < members.size(); i++) {
             if (i != member) {
-                others.add(i);
+                peers.add(i);
             }
         }
-        return others;
+        return peers;
     }
 }

@@ -19,12 +19,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class PeerProxy implements AutoCloseable {
 
-    private static final int PIECE_BYTES = 64 << 10;
+    private static final int CHUNK_BYTES = 64 << 10;
 
     private final PeerNetwork network;
     private final int member;
     private final int listenerPort;
-    private final ServerSocket door;
+    private final ServerSocket serverSocket;
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final AtomicInteger refused = new AtomicInteger();
     private volatile boolean shut;
@@ -33,18 +33,18 @@ final class PeerProxy implements AutoCloseable {
         this.network = network;
         this.member = member;
         this.listenerPort = listenerPort;
-        this.door = new ServerSocket();
-        door.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        this.serverSocket = new ServerSocket();
+        serverSocket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         daemon("accept", this::accept);
     }
 
     /** Resets the connections that use one of these links in either direction. */
     void reset(Collection<Link> cut) {
         connections.stream()
-                .filter(connection -> cut.contains(connection.there))
+                .filter(connection -> cut.contains(connection.requestLink))
                 .forEach(connection -> {
-                    connection.there.countReset();
-                    connection.end();
+                    connection.requestLink.countReset();
+                    connection.disconnect();
                 });
     }
 
@@ -52,7 +52,7 @@ final class PeerProxy implements AutoCloseable {
     void shut() {
         refused.set(0);
         shut = true;
-        connections.forEach(Connection::end);
+        connections.forEach(Connection::disconnect);
     }
 
     void open() {
@@ -67,17 +67,17 @@ final class PeerProxy implements AutoCloseable {
     @Override
     public void close() {
         try {
-            door.close();
+            serverSocket.close();
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        connections.forEach(Connection::end);
+        connections.forEach(Connection::disconnect);
     }
 
     private void accept() {
-        while (!door.isClosed()) {
+        while (!serverSocket.isClosed()) {
             try {
-                Socket caller = door.accept();
+                Socket caller = serverSocket.accept();
                 daemon("call", () -> serve(caller));
             } catch (IOException closed) {
                 return;
@@ -102,11 +102,11 @@ final class PeerProxy implements AutoCloseable {
             connections.add(connection);
             if (shut) { // checked after the add, to avoid a race with shut()
                 refused.incrementAndGet();
-                connection.end();
+                connection.disconnect();
                 return;
             }
-            daemon("answers", () -> connection.pump(listener, caller, connection.back));
-            connection.pump(caller, listener, connection.there);
+            daemon("answers", () -> connection.pump(listener, caller, connection.responseLink));
+            connection.pump(caller, listener, connection.requestLink);
         } catch (IOException notReached) {
             abort(caller);
         }
@@ -122,44 +122,44 @@ final class PeerProxy implements AutoCloseable {
         }
     }
 
-    private void daemon(String what, Runnable task) {
-        Thread thread = new Thread(task, "proxy-%d-%s".formatted(member, what));
+    private void daemon(String role, Runnable task) {
+        Thread thread = new Thread(task, "proxy-%d-%s".formatted(member, role));
         thread.setDaemon(true);
         thread.start();
     }
 
-    /** A proxied connection. Requests use the link {@code there}, and responses use {@code back}. */
+    /** A proxied connection. Requests use the link {@code requestLink}, and responses use {@code responseLink}. */
     private final class Connection {
 
         private final Socket caller;
         private final Socket listener;
-        private final Link there;
-        private final Link back;
+        private final Link requestLink;
+        private final Link responseLink;
 
-        Connection(Socket caller, Socket listener, Link there, Link back) {
+        Connection(Socket caller, Socket listener, Link requestLink, Link responseLink) {
             this.caller = caller;
             this.listener = listener;
-            this.there = there;
-            this.back = back;
+            this.requestLink = requestLink;
+            this.responseLink = responseLink;
         }
 
         void pump(Socket source, Socket sink, Link link) {
-            byte[] piece = new byte[PIECE_BYTES];
+            byte[] chunk = new byte[CHUNK_BYTES];
             try {
                 source.setTcpNoDelay(true);
                 InputStream in = source.getInputStream();
                 OutputStream out = sink.getOutputStream();
-                for (int size = in.read(piece); size >= 0; size = in.read(piece)) {
+                for (int size = in.read(chunk); size >= 0; size = in.read(chunk)) {
                     link.pass(size);
-                    out.write(piece, 0, size);
+                    out.write(chunk, 0, size);
                 }
             } catch (IOException broken) {
                 // Any failure closes both sides of the connection.
             }
-            end();
+            disconnect();
         }
 
-        void end() {
+        void disconnect() {
             if (connections.remove(this)) {
                 abort(caller);
                 abort(listener);

@@ -12,11 +12,11 @@ final class ProcessFaults {
     private static final Duration JUMP = Duration.ofMinutes(10);
     private static final int JUMPS_APART = 4;
 
-    private final Scene scene;
+    private final FaultContext context;
     private final List<Preload> preloads;
 
-    ProcessFaults(Scene scene, List<Preload> preloads) {
-        this.scene = scene;
+    ProcessFaults(FaultContext context, List<Preload> preloads) {
+        this.context = context;
         this.preloads = preloads;
     }
 
@@ -26,21 +26,21 @@ final class ProcessFaults {
         long before = preload.failedSyncs();
         preload.failNextSync(files);
         Eventually.await(
-                Scene.WORK_BOUND,
+                FaultContext.WORK_TIMEOUT,
                 () -> step + ": a sync of " + files + " by member " + victim,
                 () -> preload.failedSyncs() > before);
-        String effect = "a sync of %s failed, %s".formatted(files, DiskFaults.awaitFatal(scene, step, victim, EIO));
-        scene.last(step, Set.of(victim));
-        scene.restart(step, Set.of(victim));
+        String effect = "a sync of %s failed, %s".formatted(files, DiskFaults.awaitFatal(context, step, victim, EIO));
+        context.sustain(step, Set.of(victim));
+        context.restart(step, Set.of(victim));
         return effect;
     }
 
     String jump(FaultStep step, int victim) {
         Duration offset = step.delay().toMillis() % 2 == 0 ? JUMP : JUMP.negated();
         String effect = shift(step, victim, offset);
-        scene.last(step, Set.of());
+        context.sustain(step, Set.of());
         preloads.get(victim).shiftClock(Duration.ZERO);
-        scene.awaitAllServe(step);
+        context.awaitAllServe(step);
         return effect;
     }
 
@@ -48,13 +48,13 @@ final class ProcessFaults {
         String effect = "";
         for (int i = 0; i < JUMPS_APART; i++) {
             Duration ahead = i % 2 == 0 ? JUMP : JUMP.negated();
-            for (int member : scene.everyone()) {
+            for (int member : context.voters()) {
                 effect = shift(step, member, member == leader ? ahead : ahead.negated());
             }
         }
-        scene.last(step, Set.of());
+        context.sustain(step, Set.of());
         preloads.forEach(preload -> preload.shiftClock(Duration.ZERO));
-        scene.awaitAllServe(step);
+        context.awaitAllServe(step);
         return "%d jumps of each, last %s".formatted(JUMPS_APART, effect);
     }
 
@@ -63,7 +63,7 @@ final class ProcessFaults {
         long before = preload.shiftedReadings();
         preload.shiftClock(offset);
         Eventually.await(
-                Scene.EFFECT_BOUND,
+                FaultContext.EFFECT_TIMEOUT,
                 () -> step + ": member " + member + " reads its clock",
                 () -> preload.shiftedReadings() > before);
         return "member %d reads a clock that is off by %s".formatted(member, offset);

@@ -22,36 +22,36 @@ final class RegisterWorkload {
     static final String PREFIX = "r/";
 
     private static final int REGISTERS = 3;
-    private static final int CALLS_OF_AN_ERA = 600;
+    private static final int CALLS_PER_GENERATION = 600;
     private static final int NEWEST_VERSIONS = 12;
 
     private final Random random;
     private final int client;
-    private final Era era;
+    private final Generation generation;
 
     /** Selects the keys that a group of clients currently shares. */
-    static final class Era {
+    static final class Generation {
 
         private final int group;
         private final AtomicLong calls = new AtomicLong();
 
-        Era(int group) {
+        Generation(int group) {
             this.group = group;
         }
 
         String current() {
-            return group + "." + calls.getAndIncrement() / CALLS_OF_AN_ERA;
+            return group + "." + calls.getAndIncrement() / CALLS_PER_GENERATION;
         }
     }
 
-    RegisterWorkload(long seed, int client, Era era) {
+    RegisterWorkload(long seed, int client, Generation generation) {
         this.random = new Random(seed);
         this.client = client;
-        this.era = era;
+        this.generation = generation;
     }
 
     Message next(String id) {
-        ByteString key = text("%s%s/%d".formatted(PREFIX, era.current(), random.nextInt(REGISTERS)));
+        ByteString key = text("%s%s/%d".formatted(PREFIX, generation.current(), random.nextInt(REGISTERS)));
         int choice = random.nextInt(100);
         if (choice < 35) {
             return read(key);

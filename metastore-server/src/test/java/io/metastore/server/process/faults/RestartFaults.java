@@ -16,27 +16,27 @@ final class RestartFaults {
     /** The log's record of its synced position may be a second old. The extra time allows for a busy machine. */
     private static final Duration HIGH_WATER_MARK_DELAY = Duration.ofSeconds(3);
 
-    private final Scene scene;
+    private final FaultContext context;
 
-    RestartFaults(Scene scene) {
-        this.scene = scene;
+    RestartFaults(FaultContext context) {
+        this.context = context;
     }
 
     /** A deposed leader stores a new term under the locale, and must read it at its next start. */
     String foreignLocale(FaultStep step, int leader) {
-        ProcessMember member = scene.member(leader);
+        ProcessMember member = context.member(leader);
         Program original = member.program();
         member.kill();
-        scene.awaitOtherLeader(step, leader);
+        context.awaitOtherLeader(step, leader);
         restartWith(step, leader, original.withJavaOption("-Duser.language=ar -Duser.country=EG"));
-        scene.last(step, Set.of());
+        context.sustain(step, Set.of());
         member.kill();
         restartWith(step, leader, original);
         return "served in a new term under ar-EG, and restarted";
     }
 
     String unreachableNotifySocket(FaultStep step, int victim) {
-        ProcessMember member = scene.member(victim);
+        ProcessMember member = context.member(victim);
         Program original = member.program();
         member.kill();
         restartWith(
@@ -44,16 +44,16 @@ final class RestartFaults {
                 victim,
                 original.withEnvironment(
                         "NOTIFY_SOCKET", member.dataDir().resolve("missing").toString()));
-        scene.last(step, Set.of());
+        context.sustain(step, Set.of());
         member.stop();
-        Scene.require(member.logOfThisStart().contains("failed to notify systemd"), step, member.logTail());
+        FaultContext.require(member.logOfThisStart().contains("failed to notify systemd"), step, member.logTail());
         restartWith(step, victim, original);
         return "logged the failed notification and served";
     }
 
     /** The member must refuse the older log, and start again once the current one is back. */
     String olderLog(FaultStep step, int victim) throws IOException {
-        ProcessMember member = scene.member(victim);
+        ProcessMember member = context.member(victim);
         Path log = member.dataDir().resolve("member/raft/log");
         Path older = member.dataDir().resolve("older-log");
         Path current = member.dataDir().resolve("current-log");
@@ -63,27 +63,27 @@ final class RestartFaults {
         } finally {
             member.resume();
         }
-        scene.awaitAllServe(step);
+        context.awaitAllServe(step);
         // More writes would lead to a snapshot, which reveals the older log without the high-water mark.
-        scene.load().pace().suspend();
+        context.load().pace().suspend();
         LockSupport.parkNanos(HIGH_WATER_MARK_DELAY.toNanos());
         member.kill();
-        scene.load().pace().resume();
+        context.load().pace().resume();
 
         Files.move(log, current);
         Files.move(older, log);
         if (!member.startRefused().matches("(?s).*failed to start.*raft log.*")) {
-            scene.violated(Rule.DAMAGE_IS_REPORTED, "%s: no cause given:%n%s".formatted(step, member.logTail()));
+            context.violated(Rule.CORRUPTION_IS_REPORTED, "%s: no cause given:%n%s".formatted(step, member.logTail()));
         }
         String effect = "refused to start, exit code " + member.exitCode();
         FileTrees.delete(log);
         Files.move(current, log);
-        scene.restart(step, Set.of(victim));
+        context.restart(step, Set.of(victim));
         return effect;
     }
 
     private void restartWith(FaultStep step, int member, Program program) {
-        scene.member(member).runBy(program);
-        scene.restart(step, Set.of(member));
+        context.member(member).runBy(program);
+        context.restart(step, Set.of(member));
     }
 }

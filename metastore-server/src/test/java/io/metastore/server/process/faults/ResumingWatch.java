@@ -56,9 +56,9 @@ final class ResumingWatch {
     }
 
     /** Waits for all events up to the revision. Returns false on timeout. */
-    boolean reaches(long revision, Duration bound) {
+    boolean reaches(long revision, Duration timeout) {
         resume();
-        return current.reaches(revision, bound);
+        return current.reaches(revision, timeout);
     }
 
     /** Returns each stream's record. The last stream must have reached the given revision. */

@@ -36,7 +36,7 @@ final class ValueFileFaults {
     /** Larger than the record cache, which gets an eighth of the heap. */
     private static final DataSet BEYOND_CACHE = new DataSet(36_000, 800, 100);
 
-    private final Scene scene;
+    private final FaultContext context;
 
     private record DataSet(int keys, int valueBytes, int keysPerTxn) {
         ByteString key(int number) {
@@ -50,8 +50,8 @@ final class ValueFileFaults {
         }
     }
 
-    ValueFileFaults(Scene scene) {
-        this.scene = scene;
+    ValueFileFaults(FaultContext context) {
+        this.context = context;
     }
 
     /** The member must exit when it reads a corrupt blob. */
@@ -63,13 +63,13 @@ final class ValueFileFaults {
                 .filter(file -> file.toString().endsWith(".blob"))
                 .map(BitFlips.Range::of)
                 .toList();
-        Scene.require(!blobs.isEmpty(), step, "no blob file");
+        FaultContext.require(!blobs.isEmpty(), step, "no blob file");
         BitFlips flips = BitFlips.among(blobs, 5, step.random());
-        flips.inflict();
+        flips.apply();
 
         int correct = readBack(step, member, BLOBS);
-        if (!member.endsWithin(Scene.EFFECT_BOUND) || !member.logOfThisStart().contains("the state is damaged")) {
-            scene.violated(Rule.DAMAGE_IS_REPORTED, "%s: %s:%n%s".formatted(step, flips, member.logTail()));
+        if (!member.exitsWithin(FaultContext.EFFECT_TIMEOUT) || !member.logOfThisStart().contains("the state is damaged")) {
+            context.violated(Rule.CORRUPTION_IS_REPORTED, "%s: %s:%n%s".formatted(step, flips, member.logTail()));
         }
         return "%s, %d correct values before the first error".formatted(flips, correct);
     }
@@ -79,15 +79,15 @@ final class ValueFileFaults {
         write(member, BEYOND_CACHE);
         readBack(step, member, BEYOND_CACHE);
         List<BitFlips.Range> pages = writtenPages(spillFile(member));
-        Scene.require(!pages.isEmpty(), step, "the spill file is empty");
-        BitFlips.among(pages, pages.size(), step.random()).inflict();
+        FaultContext.require(!pages.isEmpty(), step, "the spill file is empty");
+        BitFlips.among(pages, pages.size(), step.random()).apply();
 
         int correct = readBack(step, member, BEYOND_CACHE);
         if (correct < BEYOND_CACHE.keys()) {
-            scene.violated(Rule.MAJORITY_SERVES, "%s: only %d values were read".formatted(step, correct));
+            context.violated(Rule.MAJORITY_SERVES, "%s: only %d values were read".formatted(step, correct));
         }
         if (!member.logOfThisStart().contains("corrupt record in the cache spill file")) {
-            scene.violated(Rule.DAMAGE_IS_REPORTED, "%s:%n%s".formatted(step, member.logTail()));
+            context.violated(Rule.CORRUPTION_IS_REPORTED, "%s:%n%s".formatted(step, member.logTail()));
         }
         return "%d bits flipped, %d correct values".formatted(pages.size(), correct);
     }
@@ -156,7 +156,7 @@ final class ValueFileFaults {
                                 .build())
                         .getKvsList();
                 if (found.size() != 1 || !found.get(0).getValue().equals(data.value(correct))) {
-                    scene.violated(Rule.ANSWER_IS_TRUE, "%s: wrong value for key %d".formatted(step, correct));
+                    context.violated(Rule.ANSWER_IS_TRUE, "%s: wrong value for key %d".formatted(step, correct));
                     break;
                 }
             }
@@ -169,6 +169,6 @@ final class ValueFileFaults {
     }
 
     private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
-        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(Scene.WORK_BOUND.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(FaultContext.WORK_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 }

@@ -49,24 +49,24 @@ public final class LeaseChecker {
                                         event.getKv().getKey().toStringUtf8())));
             }
         });
-        checkNothingIsLeft(leases, log, ends.keySet(), violations);
+        checkNoOrphanedKeys(leases, log, ends.keySet(), violations);
         return violations;
     }
 
     /** Finds keys that outlived their lease, whose end is then missing from the log. */
-    private static void checkNothingIsLeft(
+    private static void checkNoOrphanedKeys(
             Collection<LeaseUse> leases, EventLog log, Set<Long> ended, List<Violation> violations) {
-        Set<Long> others = new HashSet<>();
-        leases.forEach(lease -> others.add(lease.id()));
-        others.removeAll(ended);
+        Set<Long> withoutEnd = new HashSet<>();
+        leases.forEach(lease -> withoutEnd.add(lease.id()));
+        withoutEnd.removeAll(ended);
         ModelStore last = new ModelStore();
-        log.byRevision().values().forEach(last::follow);
+        log.byRevision().values().forEach(last::replay);
         last.keys().values().stream()
-                .filter(kv -> others.contains(kv.getLease()))
+                .filter(kv -> withoutEnd.contains(kv.getLease()))
                 .forEach(kv -> {
                     violations.add(new Violation(
                             Rule.LEASE_LEAVES_NO_GHOST,
-                            "lease %d is over, and %s is still attached to it"
+                            "lease %d has expired or been revoked, but %s is still attached to it"
                                     .formatted(kv.getLease(), kv.getKey().toStringUtf8())));
                 });
     }
@@ -97,19 +97,19 @@ public final class LeaseChecker {
         Map<Long, Long> ends = new HashMap<>();
         log.byRevision().forEach((revision, events) -> {
             if (events.stream().allMatch(event -> event.getType() == Event.EventType.DELETE)) {
-                Set<ByteString> gone = new HashSet<>();
-                events.forEach(event -> gone.add(event.getKv().getKey()));
-                long lease = leaseOf.getOrDefault(gone.iterator().next(), 0L);
-                if (lease != 0 && gone.equals(keysOf.get(lease))) {
+                Set<ByteString> deleted = new HashSet<>();
+                events.forEach(event -> deleted.add(event.getKv().getKey()));
+                long lease = leaseOf.getOrDefault(deleted.iterator().next(), 0L);
+                if (lease != 0 && deleted.equals(keysOf.get(lease))) {
                     ends.put(revision, lease);
                 }
             }
-            events.forEach(event -> follow(event, leaseOf, keysOf));
+            events.forEach(event -> replay(event, leaseOf, keysOf));
         });
         return ends;
     }
 
-    private static void follow(Event event, Map<ByteString, Long> leaseOf, Map<Long, Set<ByteString>> keysOf) {
+    private static void replay(Event event, Map<ByteString, Long> leaseOf, Map<Long, Set<ByteString>> keysOf) {
         KeyValue kv = event.getKv();
         Long before = leaseOf.remove(kv.getKey());
         if (before != null) {

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class LinearizabilityChecker {
 
     /** Bounds the memory of one search to some hundred MiB. */
-    private static final int CONFIGURATIONS = 1_000_000;
+    private static final int MAX_CONFIGURATIONS = 1_000_000;
 
-    private static final int STEPS_BETWEEN_LOOKS_AT_THE_CLOCK = 1_000;
+    private static final int STEPS_PER_DEADLINE_CHECK = 1_000;
 
     enum Verdict {
         LINEARIZABLE,
@@ -40,21 +40,21 @@ final class LinearizabilityChecker {
         private final int number;
         private final Call call;
         /** The matching response entry; null for a response, and for a call without one. */
-        private final @Nullable Entry answer;
+        private final @Nullable Entry responseEntry;
 
-        private final boolean isAnswer;
-        private @Nullable Entry before;
+        private final boolean isResponse;
+        private @Nullable Entry previous;
         private @Nullable Entry next;
 
-        Entry(int number, Call call, boolean isAnswer, @Nullable Entry answer) {
+        Entry(int number, Call call, boolean isResponse, @Nullable Entry responseEntry) {
             this.number = number;
             this.call = call;
-            this.isAnswer = isAnswer;
-            this.answer = answer;
+            this.isResponse = isResponse;
+            this.responseEntry = responseEntry;
         }
 
         long nanos() {
-            return isAnswer ? call.returnedNanos() : call.invokedNanos();
+            return isResponse ? call.returnedNanos() : call.invokedNanos();
         }
     }
 
@@ -67,7 +67,7 @@ final class LinearizabilityChecker {
     private final BitSet placed = new BitSet();
     private final Set<Configuration> tried = new HashSet<>();
     private final Deque<Choice> choices = new ArrayDeque<>();
-    private int unansweredYet;
+    private int pendingResponses;
 
     private LinearizabilityChecker(ByteString key, List<Call> calls) {
         this.key = key;
@@ -75,28 +75,28 @@ final class LinearizabilityChecker {
     }
 
     /** Checks calls that each access only this key, and either succeeded or have an unknown outcome. */
-    static Verdict check(ByteString key, List<Call> calls, Duration bound) {
-        return new LinearizabilityChecker(key, calls).search(System.nanoTime() + bound.toNanos());
+    static Verdict check(ByteString key, List<Call> calls, Duration timeout) {
+        return new LinearizabilityChecker(key, calls).search(System.nanoTime() + timeout.toNanos());
     }
 
     private Entry entries(List<Call> calls) {
         List<Entry> entries = new ArrayList<>();
         for (Call call : calls) {
             int number = entries.size();
-            @Nullable Entry answer = call.response() == null ? null : new Entry(number, call, true, null);
-            entries.add(new Entry(number, call, false, answer));
-            if (answer != null) {
-                entries.add(answer);
-                unansweredYet++;
+            @Nullable Entry responseEntry = call.response() == null ? null : new Entry(number, call, true, null);
+            entries.add(new Entry(number, call, false, responseEntry));
+            if (responseEntry != null) {
+                entries.add(responseEntry);
+                pendingResponses++;
             }
         }
         // At equal times, invocations sort before responses. The calls then overlap, which is more permissive.
-        entries.sort(Comparator.comparingLong(Entry::nanos).thenComparing(entry -> entry.isAnswer));
+        entries.sort(Comparator.comparingLong(Entry::nanos).thenComparing(entry -> entry.isResponse));
         Entry first = new Entry(-1, calls.get(0), false, null);
         Entry last = first;
         for (Entry entry : entries) {
             last.next = entry;
-            entry.before = last;
+            entry.previous = last;
             last = entry;
         }
         return first;
@@ -105,22 +105,22 @@ final class LinearizabilityChecker {
     private Verdict search(long deadlineNanos) {
         Register register = Register.ABSENT;
         Entry entry = head.next;
-        for (long steps = 1; unansweredYet > 0; steps++) {
-            if (steps % STEPS_BETWEEN_LOOKS_AT_THE_CLOCK == 0
-                    && (System.nanoTime() - deadlineNanos > 0 || tried.size() > CONFIGURATIONS)) {
+        for (long steps = 1; pendingResponses > 0; steps++) {
+            if (steps % STEPS_PER_DEADLINE_CHECK == 0
+                    && (System.nanoTime() - deadlineNanos > 0 || tried.size() > MAX_CONFIGURATIONS)) {
                 return Verdict.UNDECIDED;
             }
             if (entry == null) {
-                throw new IllegalStateException("an answer is left, and not found");
+                throw new IllegalStateException("a pending response is missing from the list");
             }
-            if (entry.isAnswer) {
+            if (entry.isResponse) {
                 // This call must be linearized before any later one, so backtrack.
                 if (choices.isEmpty()) {
                     return Verdict.NOT_LINEARIZABLE;
                 }
                 Choice wrong = choices.pop();
                 register = wrong.registerBefore();
-                takeBack(wrong.entry());
+                undo(wrong.entry());
                 entry = wrong.entry().next;
                 continue;
             }
@@ -146,33 +146,33 @@ final class LinearizabilityChecker {
     private void place(Entry entry) {
         placed.set(entry.number);
         unlink(entry);
-        if (entry.answer != null) {
-            unlink(entry.answer);
-            unansweredYet--;
+        if (entry.responseEntry != null) {
+            unlink(entry.responseEntry);
+            pendingResponses--;
         }
     }
 
-    private void takeBack(Entry entry) {
+    private void undo(Entry entry) {
         placed.clear(entry.number);
-        if (entry.answer != null) {
-            relink(entry.answer);
-            unansweredYet++;
+        if (entry.responseEntry != null) {
+            relink(entry.responseEntry);
+            pendingResponses++;
         }
         relink(entry);
     }
 
     private static void unlink(Entry entry) {
-        entry.before.next = entry.next;
+        entry.previous.next = entry.next;
         if (entry.next != null) {
-            entry.next.before = entry.before;
+            entry.next.previous = entry.previous;
         }
     }
 
     /** Entries are relinked in reverse order of removal, so their neighbours are unchanged. */
     private static void relink(Entry entry) {
-        entry.before.next = entry;
+        entry.previous.next = entry;
         if (entry.next != null) {
-            entry.next.before = entry;
+            entry.next.previous = entry;
         }
     }
 }

@@ -26,12 +26,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LinearizabilityCheckerTest {
 
     private static final ByteString KEY = SimulatedRegister.KEY;
-    private static final Duration BOUND = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final int HISTORIES = 200;
     private static final int CALLS = 100;
     private static final int CLIENTS = 6;
     private static final int SHORT_HISTORIES = 3_000;
-    private static final int CALLS_OF_A_SHORT_HISTORY = 8;
+    private static final int CALLS_PER_SHORT_HISTORY = 8;
 
     /**
      * A single fault among overlapping calls. It is always observable: the register is read in isolation before and
@@ -40,65 +40,65 @@ class LinearizabilityCheckerTest {
     private enum Fault {
         LOSES_A_WRITE {
             @Override
-            void happen(SimulatedRegister register) {
+            void inject(SimulatedRegister register) {
                 PutRequest put = register.put();
-                register.alone(put, store -> store.tryOut(put).response());
+                register.isolated(put, store -> store.dryRun(put).response());
             }
         },
         LOSES_A_DELETE {
             @Override
-            void happen(SimulatedRegister register) {
-                register.alone(register.put());
-                register.alone(SimulatedRegister.delete(), store -> store.tryOut(SimulatedRegister.delete())
+            void inject(SimulatedRegister register) {
+                register.isolated(register.put());
+                register.isolated(SimulatedRegister.delete(), store -> store.dryRun(SimulatedRegister.delete())
                         .response());
             }
         },
         APPLIES_A_WRITE_TWICE {
             @Override
-            void happen(SimulatedRegister register) {
+            void inject(SimulatedRegister register) {
                 PutRequest put = register.put();
-                register.alone(put, store -> {
+                register.isolated(put, store -> {
                     Message response = store.execute(put).response();
                     store.execute(put);
                     return response;
                 });
             }
         },
-        READS_WHAT_WAS_BEFORE {
+        READS_A_STALE_VALUE {
             @Override
-            void happen(SimulatedRegister register) {
-                ModelStore past = register.anyPast();
-                register.alone(register.put());
-                register.alone(SimulatedRegister.read(), store -> past.tryOut(SimulatedRegister.read())
+            void inject(SimulatedRegister register) {
+                ModelStore past = register.randomPastState();
+                register.isolated(register.put());
+                register.isolated(SimulatedRegister.read(), store -> past.dryRun(SimulatedRegister.read())
                         .response());
             }
         },
-        READS_WHAT_IS_WRITTEN_ONLY_LATER {
+        READS_A_FUTURE_VALUE {
             @Override
-            void happen(SimulatedRegister register) {
+            void inject(SimulatedRegister register) {
                 PutRequest later = register.put();
                 ModelStore future = register.copy();
                 future.execute(later);
-                register.alone(SimulatedRegister.read(), store -> future.tryOut(SimulatedRegister.read())
+                register.isolated(SimulatedRegister.read(), store -> future.dryRun(SimulatedRegister.read())
                         .response());
-                register.alone(later);
+                register.isolated(later);
             }
         },
-        SAYS_THAT_A_WRONG_COMPARE_HELD {
+        ACCEPTS_A_FALSE_COMPARE {
             @Override
-            void happen(SimulatedRegister register) {
+            void inject(SimulatedRegister register) {
                 TxnRequest txn = register.putIfVersion(register.version() + 1);
                 TxnRequest always = txn.toBuilder().clearCompare().build();
-                register.alone(txn, store -> store.execute(always).response());
+                register.isolated(txn, store -> store.execute(always).response());
             }
         },
         WRITES_THOUGH_THE_COMPARE_FAILED {
             @Override
-            void happen(SimulatedRegister register) {
+            void inject(SimulatedRegister register) {
                 TxnRequest txn = register.putIfVersion(register.version() + 1);
                 TxnRequest always = txn.toBuilder().clearCompare().build();
-                register.alone(txn, store -> {
-                    Message response = store.tryOut(txn).response();
+                register.isolated(txn, store -> {
+                    Message response = store.dryRun(txn).response();
                     store.execute(always);
                     return response;
                 });
@@ -107,15 +107,15 @@ class LinearizabilityCheckerTest {
         /** Simulates split brain. */
         LETS_TWO_CALLS_WRITE_THE_SAME_VERSION {
             @Override
-            void happen(SimulatedRegister register) {
+            void inject(SimulatedRegister register) {
                 ModelStore other = register.copy();
-                register.alone(register.putIfVersion(register.version()));
+                register.isolated(register.putIfVersion(register.version()));
                 TxnRequest second = register.putIfVersion(register.version() - 1);
-                register.alone(second, store -> other.execute(second).response());
+                register.isolated(second, store -> other.execute(second).response());
             }
         };
 
-        abstract void happen(SimulatedRegister register);
+        abstract void inject(SimulatedRegister register);
     }
 
     @Test
@@ -133,11 +133,11 @@ class LinearizabilityCheckerTest {
     void everyFaultIsFound(Fault fault) {
         for (long seed = 0; seed < HISTORIES; seed++) {
             SimulatedRegister register = new SimulatedRegister(seed, CLIENTS);
-            register.overlapWithoutDoubts(CALLS);
-            register.alone(SimulatedRegister.read());
+            register.overlapWithKnownOutcomes(CALLS);
+            register.isolated(SimulatedRegister.read());
             assertThat(check(register.calls())).as("before, seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
-            fault.happen(register);
-            register.alone(SimulatedRegister.read());
+            fault.inject(register);
+            register.isolated(SimulatedRegister.read());
             register.overlap(CALLS);
 
             assertThat(check(register.calls())).as("seed %d", seed).isEqualTo(Verdict.NOT_LINEARIZABLE);
@@ -150,9 +150,9 @@ class LinearizabilityCheckerTest {
         int linearizable = 0;
         for (long seed = 0; seed < SHORT_HISTORIES; seed++) {
             SimulatedRegister register = new SimulatedRegister(seed, CLIENTS);
-            register.overlap(CALLS_OF_A_SHORT_HISTORY);
+            register.overlap(CALLS_PER_SHORT_HISTORY);
             List<Call> calls = new ArrayList<>(register.calls());
-            exchangeAnswers(calls, new Random(seed));
+            swapResponses(calls, new Random(seed));
             boolean expected = hasOrder(calls, Register.ABSENT);
             linearizable += expected ? 1 : 0;
 
@@ -202,16 +202,16 @@ class LinearizabilityCheckerTest {
     }
 
     private static Verdict check(List<Call> calls) {
-        return LinearizabilityChecker.check(KEY, calls, BOUND);
+        return LinearizabilityChecker.check(KEY, calls, TIMEOUT);
     }
 
-    private static void exchangeAnswers(List<Call> calls, Random random) {
+    private static void swapResponses(List<Call> calls, Random random) {
         int one = random.nextInt(calls.size());
         int other = random.nextInt(calls.size());
         Call first = calls.get(one);
         Call second = calls.get(other);
-        boolean alike = first.request().getClass() == second.request().getClass();
-        if (alike && first.response() != null && second.response() != null) {
+        boolean sameType = first.request().getClass() == second.request().getClass();
+        if (sameType && first.response() != null && second.response() != null) {
             calls.set(one, first.with(second.response()));
             calls.set(other, second.with(first.response()));
         }
@@ -251,7 +251,7 @@ class LinearizabilityCheckerTest {
         if (value != null) {
             store.execute(put(value));
         }
-        Message response = store.tryOut(request).response();
+        Message response = store.dryRun(request).response();
         return new Call("2-" + invoked, 2, 0, request, invoked, returned, Outcome.OK, response);
     }
 }

@@ -62,7 +62,7 @@ public final class ModelStore {
     }
 
     /** Returns the request's effect without changing the store. */
-    Effect tryOut(Message request) {
+    Effect dryRun(Message request) {
         long revisionBefore = revision;
         List<Event> events = new ArrayList<>();
         before.clear();
@@ -79,7 +79,7 @@ public final class ModelStore {
     }
 
     /** Applies the events without validating them. */
-    void follow(List<Event> events) {
+    void replay(List<Event> events) {
         for (Event event : events) {
             if (event.getType() == Event.EventType.PUT) {
                 keys.put(event.getKv().getKey(), event.getKv());
@@ -127,9 +127,9 @@ public final class ModelStore {
     }
 
     private DeleteRangeResponse delete(DeleteRangeRequest delete, List<Event> events) {
-        List<KeyValue> gone =
+        List<KeyValue> deleted =
                 List.copyOf(view(delete.getKey(), delete.getRangeEnd()).values());
-        for (KeyValue kv : gone) {
+        for (KeyValue kv : deleted) {
             before.putIfAbsent(kv.getKey(), kv);
             keys.remove(kv.getKey());
             events.add(Event.newBuilder()
@@ -138,9 +138,9 @@ public final class ModelStore {
                     .build());
         }
         DeleteRangeResponse.Builder response =
-                DeleteRangeResponse.newBuilder().setHeader(header(events)).setDeleted(gone.size());
+                DeleteRangeResponse.newBuilder().setHeader(header(events)).setDeleted(deleted.size());
         if (delete.getPrevKv()) {
-            response.addAllPrevKvs(gone);
+            response.addAllPrevKvs(deleted);
         }
         return response.build();
     }

@@ -37,7 +37,7 @@ record Register(ByteString value, long version) {
         if (request instanceof TxnRequest txn) {
             return after(key, txn, (TxnResponse) response);
         }
-        throw new IllegalArgumentException("not of a register: " + request);
+        throw new IllegalArgumentException("not a register operation: " + request);
     }
 
     private Optional<Register> after(PutRequest put, @Nullable PutResponse response) {
@@ -85,7 +85,7 @@ record Register(ByteString value, long version) {
     private boolean holds(Compare compare) {
         if (compare.getTarget() != Compare.CompareTarget.VERSION
                 || compare.getResult() != Compare.CompareResult.EQUAL) {
-            throw new IllegalArgumentException("not of a register: " + compare);
+            throw new IllegalArgumentException("not a register operation: " + compare);
         }
         return compare.getVersion() == version;
     }

@@ -32,14 +32,14 @@ import java.util.stream.Stream;
 public record RegisterHistories(int searched, int undecided, int calls, List<Violation> violations) {
 
     /** At most one in this many searches may be undecided, or the run is inconclusive. */
-    private static final int DECIDED_OF_ONE_UNDECIDED = 100;
+    private static final int SEARCHES_PER_UNDECIDED = 100;
 
-    public static RegisterHistories check(List<Call> calls, EventLog log, String prefix, Duration boundOfOne) {
+    public static RegisterHistories check(List<Call> calls, EventLog log, String prefix, Duration searchTimeout) {
         Map<ByteString, List<Call>> byKey = byKey(calls, log, ByteString.copyFromUtf8(prefix));
         Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
         List<Violation> violations = new ArrayList<>();
         byKey.forEach((key, history) -> {
-            Verdict verdict = LinearizabilityChecker.check(key, history, boundOfOne);
+            Verdict verdict = LinearizabilityChecker.check(key, history, searchTimeout);
             verdicts.merge(verdict, 1, Integer::sum);
             if (verdict == Verdict.NOT_LINEARIZABLE) {
                 violations.add(new Violation(
@@ -48,20 +48,20 @@ public record RegisterHistories(int searched, int undecided, int calls, List<Vio
             }
         });
         int undecided = verdicts.getOrDefault(Verdict.UNDECIDED, 0);
-        if (undecided * DECIDED_OF_ONE_UNDECIDED > byKey.size()) {
+        if (undecided * SEARCHES_PER_UNDECIDED > byKey.size()) {
             violations.add(new Violation(
                     Rule.LINEARIZABILITY_IS_DECIDED, "%d of %d registers".formatted(undecided, byKey.size())));
         }
-        int inThem = byKey.values().stream().mapToInt(List::size).sum();
-        return new RegisterHistories(byKey.size(), undecided, inThem, violations);
+        int totalCalls = byKey.values().stream().mapToInt(List::size).sum();
+        return new RegisterHistories(byKey.size(), undecided, totalCalls, violations);
     }
 
     static Map<ByteString, List<Call>> byKey(List<Call> calls, EventLog log, ByteString prefix) {
-        Set<String> happened = happened(log);
+        Set<String> appliedIds = appliedIds(log);
         Map<ByteString, List<Call>> byKey = new HashMap<>();
         for (Call call : calls) {
             boolean counts =
-                    call.outcome() == Outcome.OK || (call.outcome() == Outcome.UNKNOWN && happened.contains(call.id()));
+                    call.outcome() == Outcome.OK || (call.outcome() == Outcome.UNKNOWN && appliedIds.contains(call.id()));
             if (counts && !call.isSerializable()) {
                 keyOf(call.request(), prefix).ifPresent(key -> byKey.computeIfAbsent(key, any -> new ArrayList<>())
                         .add(call));
@@ -70,7 +70,7 @@ public record RegisterHistories(int searched, int undecided, int calls, List<Vio
         return byKey;
     }
 
-    private static Set<String> happened(EventLog log) {
+    private static Set<String> appliedIds(EventLog log) {
         Set<String> ids = new HashSet<>();
         log.byRevision().values().stream()
                 .flatMap(List::stream)

@@ -62,8 +62,8 @@ class RegisterHistoriesTest {
         assertThat(histories.violations()).extracting(Violation::rule).containsExactly(Rule.LINEARIZABILITY_IS_DECIDED);
     }
 
-    private static RegisterHistories check(List<Call> calls, EventLog log, Duration bound) {
-        return RegisterHistories.check(calls, log, "r/", bound);
+    private static RegisterHistories check(List<Call> calls, EventLog log, Duration timeout) {
+        return RegisterHistories.check(calls, log, "r/", timeout);
     }
 
     private static PutRequest put(String value) {

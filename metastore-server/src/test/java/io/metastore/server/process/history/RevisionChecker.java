@@ -36,11 +36,11 @@ public final class RevisionChecker {
     /** The revisions at which a non-permanent lease expired or was revoked. */
     private final Set<Long> leaseEnds = new HashSet<>();
 
-    private RevisionChecker(List<Call> calls, EventLog log, Set<Long> mortalLeases) {
+    private RevisionChecker(List<Call> calls, EventLog log, Set<Long> expiringLeases) {
         this.calls = calls;
         this.log = log;
         LeaseChecker.endsOf(log).forEach((revision, lease) -> {
-            if (mortalLeases.contains(lease)) {
+            if (expiringLeases.contains(lease)) {
                 leaseEnds.add(revision);
             }
         });
@@ -52,12 +52,12 @@ public final class RevisionChecker {
     }
 
     /** Checks a history in which the given leases may expire, deleting keys without a call. */
-    public static List<Violation> check(List<Call> calls, EventLog log, Set<Long> mortalLeases) {
-        RevisionChecker checker = new RevisionChecker(calls, log, mortalLeases);
+    public static List<Violation> check(List<Call> calls, EventLog log, Set<Long> expiringLeases) {
+        RevisionChecker checker = new RevisionChecker(calls, log, expiringLeases);
         checker.checkGaps();
         checker.checkOwners();
         checker.checkAcknowledged();
-        checker.checkAnswers();
+        checker.checkResponses();
         checker.checkRealTime();
         checker.checkSerializable();
         return checker.violations;
@@ -79,7 +79,7 @@ public final class RevisionChecker {
         long expected = 2;
         for (long revision : log.byRevision().keySet()) {
             if (revision != expected) {
-                found(Rule.REVISIONS_HAVE_NO_GAP, "revision %d follows %d".formatted(revision, expected - 1));
+                report(Rule.REVISIONS_HAVE_NO_GAP, "revision %d follows %d".formatted(revision, expected - 1));
             }
             expected = revision + 1;
         }
@@ -94,9 +94,9 @@ public final class RevisionChecker {
                 }
                 String id = idOf(event.getKv().getValue());
                 if (owner != null && !owner.equals(id)) {
-                    found(
+                    report(
                             Rule.EVENT_BELONGS_TO_ONE_CALL,
-                            "revision %d is of %s and of %s".formatted(revision, owner, id));
+                            "revision %d has events of both %s and %s".formatted(revision, owner, id));
                 }
                 owner = id;
             }
@@ -110,19 +110,19 @@ public final class RevisionChecker {
         }
         Call call = owner == null ? null : byId.get(owner);
         if (call == null) {
-            found(Rule.EVENT_BELONGS_TO_ONE_CALL, "revision %d is of no call (%s)".formatted(revision, owner));
+            report(Rule.EVENT_BELONGS_TO_ONE_CALL, "revision %d belongs to no call (%s)".formatted(revision, owner));
             return;
         }
         Long before = revisionOf.putIfAbsent(call.id(), revision);
         if (before != null) {
-            found(Rule.APPLIED_AT_MOST_ONCE, "%s is at revision %d and at %d".formatted(owner, before, revision));
+            report(Rule.APPLIED_AT_MOST_ONCE, "%s was applied at revisions %d and %d".formatted(owner, before, revision));
         }
         if (call.outcome() == Outcome.FAILED) {
-            found(Rule.REFUSED_HAS_NO_EFFECT, "%s was refused and is at revision %d".formatted(owner, revision));
+            report(Rule.REFUSED_HAS_NO_EFFECT, "%s was rejected but applied at revision %d".formatted(owner, revision));
         }
     }
 
-    /** Checks that every acknowledged write is in the log. {@link #checkAnswers} checks its response. */
+    /** Checks that every acknowledged write is in the log. {@link #checkResponses} checks its response. */
     private void checkAcknowledged() {
         for (Call call : calls) {
             if (call.response() == null) {
@@ -130,20 +130,20 @@ public final class RevisionChecker {
             }
             long revision = revisionOf(call.response());
             if (revision > log.lastRevision()) {
-                found(
+                report(
                         Rule.ACKNOWLEDGED_IS_NEVER_LOST,
-                        "%s was answered at revision %d and the last is %d"
+                        "%s was acknowledged at revision %d, but the last revision is %d"
                                 .formatted(call.id(), revision, log.lastRevision()));
             }
         }
     }
 
     /** Replays the log. Each change must match its request, and each response must be correct at its revision. */
-    private void checkAnswers() {
-        Map<Long, List<Call>> answeredAt = new TreeMap<>();
+    private void checkResponses() {
+        Map<Long, List<Call>> completedAt = new TreeMap<>();
         for (Call call : calls) {
             if (call.response() != null && !revisionOf.containsKey(call.id())) {
-                answeredAt
+                completedAt
                         .computeIfAbsent(revisionRead(call), revision -> new ArrayList<>())
                         .add(call);
             }
@@ -156,46 +156,46 @@ public final class RevisionChecker {
             if (owner != null) {
                 checkChange(model, byId.get(owner), revision);
             }
-            model.follow(log.at(revision));
-            for (Call call : answeredAt.getOrDefault(revision, List.of())) {
-                checkAnswer(model, call);
+            model.replay(log.at(revision));
+            for (Call call : completedAt.getOrDefault(revision, List.of())) {
+                checkResponse(model, call);
             }
         }
     }
 
     private void checkChange(ModelStore before, Call call, long revision) {
-        ModelStore.Effect effect = before.tryOut(call.request());
+        ModelStore.Effect effect = before.dryRun(call.request());
         List<Event> events = log.at(revision);
         if (!effect.events().equals(events)) {
-            found(
+            report(
                     Rule.EFFECT_IS_AS_REQUESTED,
                     "%s at revision %d did %s, should have done %s"
                             .formatted(call.id(), revision, brief(events), brief(effect.events())));
         }
         if (call.response() != null
                 && !withHeader(call.response(), revisionOf(call.response())).equals(effect.response())) {
-            found(
+            report(
                     Rule.ANSWER_IS_TRUE,
-                    "%s at revision %d was answered %s, should be %s"
+                    "%s at revision %d returned %s, expected %s"
                             .formatted(call.id(), revision, brief(call.response()), brief(effect.response())));
         }
     }
 
     /** Checks a call that is not in the log: a read, a no-op txn or a lost write. */
-    private void checkAnswer(ModelStore at, Call call) {
-        ModelStore.Effect effect = at.tryOut(call.request());
+    private void checkResponse(ModelStore at, Call call) {
+        ModelStore.Effect effect = at.dryRun(call.request());
         if (!effect.events().isEmpty()) {
-            found(
+            report(
                     Rule.ACKNOWLEDGED_IS_NEVER_LOST,
-                    "%s was answered %s and is not in the log".formatted(call.id(), brief(call.response())));
+                    "%s returned %s but is not in the log".formatted(call.id(), brief(call.response())));
             return;
         }
         long read = revisionRead(call);
         if (revisionOf(call.response()) < read
                 || !withHeader(call.response(), read).equals(effect.response())) {
-            found(
+            report(
                     Rule.ANSWER_IS_TRUE,
-                    "%s was answered %s, should be %s"
+                    "%s returned %s, expected %s"
                             .formatted(call.id(), brief(call.response()), brief(effect.response())));
         }
     }
@@ -212,13 +212,13 @@ public final class RevisionChecker {
      * completed. Given correct responses at each revision, this is necessary and sufficient.
      */
     private void checkRealTime() {
-        List<Call> answered = calls.stream()
+        List<Call> completed = calls.stream()
                 .filter(call -> call.response() != null)
                 .sorted(Comparator.comparingLong(Call::invokedNanos))
                 .toList();
         PriorityQueue<Call> open = new PriorityQueue<>(Comparator.comparingLong(Call::returnedNanos));
         long newestReturned = 0;
-        for (Call call : answered) {
+        for (Call call : completed) {
             while (!open.isEmpty() && open.peek().returnedNanos() < call.invokedNanos()) {
                 newestReturned =
                         Math.max(newestReturned, revisionOf(open.remove().response()));
@@ -227,16 +227,16 @@ public final class RevisionChecker {
             long revision = revisionOf(call.response());
             boolean change = revisionOf.containsKey(call.id());
             if (!call.isSerializable() && (change ? revision <= newestReturned : revision < newestReturned)) {
-                found(
+                report(
                         Rule.REAL_TIME_ORDER,
-                        "%s began after an answer of revision %d, and was answered at %d"
+                        "%s began after a response at revision %d, but returned revision %d"
                                 .formatted(call.id(), newestReturned, revision));
             }
         }
-        checkNothingFromTheFuture(answered);
+        checkNothingFromTheFuture(completed);
     }
 
-    private void checkNothingFromTheFuture(List<Call> answered) {
+    private void checkNothingFromTheFuture(List<Call> completed) {
         TreeMap<Long, Long> latestInvocation = new TreeMap<>();
         TreeMap<Long, Long> invocations = new TreeMap<>();
         revisionOf.forEach(
@@ -246,12 +246,12 @@ public final class RevisionChecker {
             latest = Math.max(latest, each.getValue());
             latestInvocation.put(each.getKey(), latest);
         }
-        for (Call call : answered) {
+        for (Call call : completed) {
             var newest = latestInvocation.floorEntry(revisionOf(call.response()));
             if (newest != null && newest.getValue() > call.returnedNanos()) {
-                found(
+                report(
                         Rule.REAL_TIME_ORDER,
-                        "%s was answered at revision %d, before a change at or below it had begun"
+                        "%s returned revision %d before a change at or below it had begun"
                                 .formatted(call.id(), revisionOf(call.response())));
             }
         }
@@ -278,9 +278,9 @@ public final class RevisionChecker {
             }
             open.add(read);
             if (revisionOf(read.response()) < newest) {
-                found(
+                report(
                         Rule.SERIALIZABLE_READS_DO_NOT_GO_BACK,
-                        "%s read revision %d after one had read %d"
+                        "%s read revision %d after an earlier read returned %d"
                                 .formatted(read.id(), revisionOf(read.response()), newest));
             }
         }
@@ -295,7 +295,7 @@ public final class RevisionChecker {
                 .build();
     }
 
-    private void found(Rule rule, String detail) {
+    private void report(Rule rule, String detail) {
         violations.add(new Violation(rule, detail));
     }
 

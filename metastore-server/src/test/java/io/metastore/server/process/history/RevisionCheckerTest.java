@@ -53,7 +53,7 @@ class RevisionCheckerTest {
                 return Optional.of(new Broken(history.calls(), log));
             }
         },
-        ACKNOWLEDGED_WRITE_GAVE_WAY_TO_ANOTHER(Rule.ACKNOWLEDGED_IS_NEVER_LOST) {
+        ACKNOWLEDGED_WRITE_WAS_REPLACED(Rule.ACKNOWLEDGED_IS_NEVER_LOST) {
             @Override
             Optional<Broken> of(SimulatedHistory history, Random random) {
                 return pick(history.calls(), random, call -> isWrite(history, call) && isPut(call))
@@ -99,7 +99,7 @@ class RevisionCheckerTest {
                                 new Call(call.id(), call.client(), 0, call.request(), 0, 0, Outcome.FAILED, null)));
             }
         },
-        EVENT_OF_NOBODY(Rule.EVENT_BELONGS_TO_ONE_CALL) {
+        EVENT_WITHOUT_A_CALL(Rule.EVENT_BELONGS_TO_ONE_CALL) {
             @Override
             Optional<Broken> of(SimulatedHistory history, Random random) {
                 EventLog log = history.log().copy();
@@ -125,7 +125,7 @@ class RevisionCheckerTest {
                         });
             }
         },
-        STORED_VALUE_IS_ANOTHER(Rule.EFFECT_IS_AS_REQUESTED) {
+        STORED_VALUE_DIFFERS(Rule.EFFECT_IS_AS_REQUESTED) {
             @Override
             Optional<Broken> of(SimulatedHistory history, Random random) {
                 EventLog log = history.log().copy();
@@ -190,7 +190,7 @@ class RevisionCheckerTest {
                                 call.with(readAt(history, call, history.log().lastRevision()))));
             }
         },
-        WRITE_WAS_ANSWERED_BEFORE_AN_OLDER_ONE_BEGAN(Rule.REAL_TIME_ORDER) {
+        WRITE_RETURNED_BEFORE_AN_OLDER_ONE_BEGAN(Rule.REAL_TIME_ORDER) {
             @Override
             Optional<Broken> of(SimulatedHistory history, Random random) {
                 return pick(history.calls(), random, call -> isWrite(history, call) && hasWritesBefore(history, call))
@@ -221,7 +221,7 @@ class RevisionCheckerTest {
                                 call -> call.isSerializable()
                                         && call.response() instanceof RangeResponse range
                                         && range.getHeader().getRevision() > 2
-                                        && !range.equals(headed(
+                                        && !range.equals(withHeaderRevision(
                                                 readAt(
                                                         history,
                                                         call,
@@ -230,7 +230,7 @@ class RevisionCheckerTest {
                         .map(call -> {
                             long revision = RevisionChecker.revisionOf(call.response());
                             return replaced(
-                                    history, call, call.with(headed(readAt(history, call, revision - 1), revision)));
+                                    history, call, call.with(withHeaderRevision(readAt(history, call, revision - 1), revision)));
                         });
             }
         };
@@ -271,19 +271,19 @@ class RevisionCheckerTest {
 
         private static RangeResponse readAt(SimulatedHistory history, Call call, long revision) {
             ModelStore model = new ModelStore();
-            history.log().byRevision().headMap(revision, true).values().forEach(model::follow);
-            return (RangeResponse) model.tryOut(call.request()).response();
+            history.log().byRevision().headMap(revision, true).values().forEach(model::replay);
+            return (RangeResponse) model.dryRun(call.request()).response();
         }
 
-        private static RangeResponse headed(RangeResponse response, long revision) {
+        private static RangeResponse withHeaderRevision(RangeResponse response, long revision) {
             return response.toBuilder()
                     .setHeader(ResponseHeader.newBuilder().setRevision(revision))
                     .build();
         }
 
-        private static Broken replaced(SimulatedHistory history, Call call, Call by) {
+        private static Broken replaced(SimulatedHistory history, Call call, Call replacement) {
             List<Call> calls = new ArrayList<>(history.calls());
-            calls.set(calls.indexOf(call), by);
+            calls.set(calls.indexOf(call), replacement);
             return new Broken(calls, history.log());
         }
     }
@@ -317,7 +317,7 @@ class RevisionCheckerTest {
                     .extracting(Violation::rule)
                     .contains(mutant.caughtBy);
         }
-        assertThat(broken).as("histories with a place to break").isGreaterThan(HISTORIES / 2);
+        assertThat(broken).as("histories with an injected defect").isGreaterThan(HISTORIES / 2);
     }
 
     @Test
@@ -330,8 +330,8 @@ class RevisionCheckerTest {
                 .setRevision(newest / 2)
                 .build();
         Call requested = new Call("9-9", 9, 0, request, Long.MAX_VALUE - 1, Long.MAX_VALUE, Outcome.OK, null);
-        RangeResponse past = Mutant.headed(Mutant.readAt(history, requested, newest / 2), newest);
-        RangeResponse present = Mutant.headed(Mutant.readAt(history, requested, newest), newest);
+        RangeResponse past = Mutant.withHeaderRevision(Mutant.readAt(history, requested, newest / 2), newest);
+        RangeResponse present = Mutant.withHeaderRevision(Mutant.readAt(history, requested, newest), newest);
 
         assertThat(present).isNotEqualTo(past);
         assertThat(violations(history, requested.with(past))).isEmpty();
@@ -340,9 +340,9 @@ class RevisionCheckerTest {
                 .containsExactly(Rule.ANSWER_IS_TRUE);
     }
 
-    private static List<Violation> violations(SimulatedHistory history, Call further) {
+    private static List<Violation> violations(SimulatedHistory history, Call extra) {
         List<Call> calls = new ArrayList<>(history.calls());
-        calls.add(further);
+        calls.add(extra);
         return RevisionChecker.check(calls, history.log());
     }
 

@@ -25,7 +25,7 @@ final class SimulatedRegister {
     static final ByteString KEY = ByteString.copyFromUtf8("r/0");
 
     private static final int STEP_NANOS = 100;
-    private static final int CALLS_OF_ONE_LOST = 20;
+    private static final int CALLS_PER_LOST_RESPONSE = 20;
 
     private final Random random;
     private final long[] freeFrom;
@@ -48,7 +48,7 @@ final class SimulatedRegister {
     }
 
     /** Returns a random earlier state of the store. */
-    ModelStore anyPast() {
+    ModelStore randomPastState() {
         return past.get(random.nextInt(past.size()));
     }
 
@@ -61,36 +61,36 @@ final class SimulatedRegister {
      * Adds overlapping calls with known outcomes. Calls without a response are puts that are read before the next call
      * begins, so they cannot explain a later observation.
      */
-    void overlapWithoutDoubts(int number) {
+    void overlapWithKnownOutcomes(int number) {
         overlap(number, true);
     }
 
-    private void overlap(int number, boolean withoutDoubts) {
+    private void overlap(int number, boolean knownOutcomes) {
         for (int end = calls.size() + number; calls.size() < end; time += STEP_NANOS) {
             int client = random.nextInt(freeFrom.length);
             if (freeFrom[client] >= time) {
                 continue;
             }
             Message request = anyRequest();
-            boolean mayBeLost = !withoutDoubts || request instanceof PutRequest;
-            boolean lost = mayBeLost && random.nextInt(CALLS_OF_ONE_LOST) == 0;
+            boolean mayBeLost = !knownOutcomes || request instanceof PutRequest;
+            boolean lost = mayBeLost && random.nextInt(CALLS_PER_LOST_RESPONSE) == 0;
             long invoked = Math.max(freeFrom[client] + 1, time - random.nextInt(3 * STEP_NANOS));
             long returned = time + 1 + random.nextInt(3 * STEP_NANOS);
             record(client, request, invoked, returned, lost, store -> store.execute(request)
                     .response());
-            if (lost && withoutDoubts) {
-                alone(read());
+            if (lost && knownOutcomes) {
+                isolated(read());
             }
         }
     }
 
     /** Adds a call that overlaps no other. */
-    void alone(Message request) {
-        alone(request, store -> store.execute(request).response());
+    void isolated(Message request) {
+        isolated(request, store -> store.execute(request).response());
     }
 
     /** Adds a non-overlapping call with a faulty execution. */
-    void alone(Message request, Function<ModelStore, Message> execution) {
+    void isolated(Message request, Function<ModelStore, Message> execution) {
         long invoked = Math.max(time, LongStream.of(freeFrom).max().orElse(0)) + 1;
         record(0, request, invoked, invoked + 1, false, execution);
         time = invoked + 4 * STEP_NANOS;
@@ -120,7 +120,7 @@ final class SimulatedRegister {
     /** Returns an independent copy of the store. */
     ModelStore copy() {
         ModelStore copy = new ModelStore();
-        copy.follow(now.keys().values().stream()
+        copy.replay(now.keys().values().stream()
                 .map(kv -> Event.newBuilder().setKv(kv).build())
                 .toList());
         return copy;

@@ -16,7 +16,7 @@ public record Violation(Rule rule, String detail) {
         WATCH_IS_ORDERED,
         WATCH_IS_COMPLETE,
         WATCH_IS_ATOMIC,
-        WATCH_STARTS_WHERE_ASKED,
+        WATCH_STARTS_AT_REQUESTED_REVISION,
         WATCH_PROGRESS_IS_A_BOOKMARK,
         REGISTER_IS_LINEARIZABLE,
         LINEARIZABILITY_IS_DECIDED,
@@ -25,10 +25,10 @@ public record Violation(Rule rule, String detail) {
         LEASE_LEAVES_NO_GHOST,
         MEMBERS_AGREE,
         MAJORITY_SERVES,
-        MINORITY_DOES_NOT_ANSWER,
+        MINORITY_DOES_NOT_SERVE,
         SERVES_AFTER_HEALING,
         MEMBER_STAYS_UP,
-        DAMAGE_IS_REPORTED,
+        CORRUPTION_IS_REPORTED,
     }
 
     @Override

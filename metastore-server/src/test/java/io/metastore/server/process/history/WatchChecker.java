@@ -50,7 +50,7 @@ public final class WatchChecker {
                 continue;
             }
             long first = revisionOf(response.getEvents(0));
-            require(first >= start(), Rule.WATCH_STARTS_WHERE_ASKED, "revision %d".formatted(first));
+            require(first >= start(), Rule.WATCH_STARTS_AT_REQUESTED_REVISION, "revision %d".formatted(first));
             require(
                     first > bookmark,
                     Rule.WATCH_PROGRESS_IS_A_BOOKMARK,

@@ -26,13 +26,13 @@ class WatchCheckerTest {
     private enum Mutant {
         RESPONSE_LOST(Rule.WATCH_IS_COMPLETE) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 responses.remove(at);
             }
         },
         EVENT_LOST(Rule.WATCH_IS_COMPLETE) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 WatchResponse response = responses.get(at);
                 responses.set(
                         at,
@@ -43,7 +43,7 @@ class WatchCheckerTest {
         },
         EVENT_CHANGED(Rule.WATCH_IS_COMPLETE) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 WatchResponse.Builder response = responses.get(at).toBuilder();
                 response.getEventsBuilder(0).getKvBuilder().setValue(ByteString.copyFromUtf8("other"));
                 responses.set(at, response.build());
@@ -51,7 +51,7 @@ class WatchCheckerTest {
         },
         PREVIOUS_VALUE_INVENTED(Rule.WATCH_IS_COMPLETE) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 WatchResponse.Builder response = responses.get(at).toBuilder();
                 response.getEventsBuilder(0).setPrevKv(response.getEvents(0).getKv());
                 responses.set(at, response.build());
@@ -59,13 +59,13 @@ class WatchCheckerTest {
         },
         DELIVERED_TWICE(Rule.WATCH_IS_COMPLETE) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 responses.add(at, responses.get(at));
             }
         },
         DELIVERED_OUT_OF_ORDER(Rule.WATCH_IS_ORDERED) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 List<Event> backwards = new ArrayList<>(responses.get(at).getEventsList());
                 if (backwards.get(0).getKv().getModRevision()
                         == backwards.get(backwards.size() - 1).getKv().getModRevision()) {
@@ -82,7 +82,7 @@ class WatchCheckerTest {
         },
         REVISION_SPLIT(Rule.WATCH_IS_ATOMIC) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 WatchResponse response = responses.get(at);
                 for (int i = 1; i < response.getEventsCount(); i++) {
                     if (response.getEvents(i).getKv().getModRevision()
@@ -107,14 +107,14 @@ class WatchCheckerTest {
         },
         PROGRESS_TOO_EARLY(Rule.WATCH_PROGRESS_IS_A_BOOKMARK) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 WatchResponse response = responses.get(at);
                 responses.add(at, response.toBuilder().clearEvents().build());
             }
         },
-        EVENT_BELOW_THE_START(Rule.WATCH_STARTS_WHERE_ASKED) {
+        EVENT_BELOW_THE_START(Rule.WATCH_STARTS_AT_REQUESTED_REVISION) {
             @Override
-            void breakIn(List<WatchResponse> responses, int at, Random random) {
+            void inject(List<WatchResponse> responses, int at, Random random) {
                 WatchResponse.Builder early = WatchResponse.newBuilder();
                 early.addEventsBuilder().getKvBuilder().setModRevision(1);
                 responses.add(1, early.build());
@@ -127,7 +127,7 @@ class WatchCheckerTest {
             this.caughtBy = caughtBy;
         }
 
-        abstract void breakIn(List<WatchResponse> responses, int at, Random random);
+        abstract void inject(List<WatchResponse> responses, int at, Random random);
     }
 
     @Test
@@ -147,36 +147,36 @@ class WatchCheckerTest {
         int broken = 0;
         for (long seed = 0; seed < WATCHES; seed++) {
             SimulatedHistory history = new SimulatedHistory(seed, 100);
-            WatchRecord sound = history.watch();
+            WatchRecord correct = history.watch();
             Random random = new Random(seed);
             List<Integer> withEvents = new ArrayList<>();
-            for (int i = 0; i < sound.responses().size(); i++) {
-                if (sound.responses().get(i).getEventsCount() > 0) {
+            for (int i = 0; i < correct.responses().size(); i++) {
+                if (correct.responses().get(i).getEventsCount() > 0) {
                     withEvents.add(i);
                 }
             }
-            List<WatchResponse> responses = new ArrayList<>(sound.responses());
-            mutant.breakIn(responses, withEvents.get(random.nextInt(withEvents.size())), random);
-            if (responses.equals(sound.responses())) {
+            List<WatchResponse> responses = new ArrayList<>(correct.responses());
+            mutant.inject(responses, withEvents.get(random.nextInt(withEvents.size())), random);
+            if (responses.equals(correct.responses())) {
                 continue;
             }
             broken++;
-            WatchRecord watch = new WatchRecord(sound.request(), responses, sound.mustReach());
+            WatchRecord watch = new WatchRecord(correct.request(), responses, correct.mustReach());
             assertThat(WatchChecker.check(watch, history.log()))
                     .as("seed %d", seed)
                     .extracting(Violation::rule)
                     .contains(mutant.caughtBy);
         }
-        assertThat(broken).as("watches with a place to break").isGreaterThan(WATCHES / 5);
+        assertThat(broken).as("watches with an injected defect").isGreaterThan(WATCHES / 5);
     }
 
     @Test
     void eventsUpToProgressRevisionMustHaveBeenDelivered() {
         SimulatedHistory history = new SimulatedHistory(1, 100);
-        WatchRecord sound = history.watch();
-        WatchResponse created = sound.responses().get(0);
+        WatchRecord correct = history.watch();
+        WatchResponse created = correct.responses().get(0);
         WatchResponse progress = created.toBuilder().clearCreated().build();
-        WatchRecord silent = new WatchRecord(sound.request(), List.of(created, progress), 0);
+        WatchRecord silent = new WatchRecord(correct.request(), List.of(created, progress), 0);
 
         assertThat(WatchChecker.check(silent, history.log()))
                 .extracting(Violation::rule)

@@ -20,135 +20,135 @@ import org.jspecify.annotations.Nullable;
 /** A defect to inject into one server method. Each is a plausible bug, or one that a similar store has had. */
 public enum Mutant {
     READS_ASK_NOBODY(
-            "a linearizable read does not ask a quorum",
+            "a linearizable read skips the ReadIndex quorum check",
             method("io.metastore.server.replication.ReadGate", "linearizable", 2),
             ReadMutations.AtOnce.class),
     READS_DO_NOT_WAIT(
-            "a read does not wait until its member has applied what it must see",
+            "a read does not wait for the applied index to reach its read index",
             method("io.metastore.raft.ReadBarrier", "takeReached", 1),
             ReadMutations.Early.class),
     READ_OF_TWO_TIMES(
-            "a serializable read finds what was there ten revisions ago, and names the newest",
+            "a serializable read returns data ten revisions old with the current revision in its header",
             method("io.metastore.server.grpc.kv.ReadCalls", "range", 2),
             ReadMutations.Mixed.class),
     COMMITTED_BY_ONE(
-            "an entry counts as agreed, and is acknowledged, when one member has it",
+            "an entry is committed and acknowledged without a quorum",
             method("com.alipay.sofa.jraft.core.BallotBox", "commitAt", 3),
             null),
     LOG_LOSES_ITS_TAIL(
-            "a restarted member has lost its last entries, as if the log were not synced",
+            "a restarted member loses its last log entries, as if they were not fsynced",
             method("io.metastore.raft.log.SegmentedLog", "open", 3),
             LogMutations.TailLost.class),
     ENTRIES_REPLAYED(
-            "a restarted member applies its first entries twice, as if it had them and did not know",
+            "a restarted member applies its first entries twice, as if its applied index were stale",
             method("io.metastore.server.replication.Applier", "apply", 1),
             LogMutations.Replayed.class),
     PROPOSED_TWICE(
-            "the leader proposes an entry of another member again, now and then",
+            "the leader occasionally proposes a forwarded entry twice",
             method("io.metastore.server.replication.ProposalService", "handle", 3),
             LogMutations.Again.class),
     REFUSED_AND_DONE(
-            "a put is done and answered with: too many requests, now and then",
+            "an applied put occasionally returns 'too many requests'",
             method("io.metastore.server.replication.Proposer", "submit", 2),
             WriteMutations.Refused.class),
     REFUSED_IN_DOUBT(
-            "a leader that steps down says of entries that may yet be agreed on: too many requests",
+            "a leader that steps down returns 'too many requests' for entries that may still commit",
             method("io.metastore.server.replication.Proposer", "notApplied", 2),
             AnswerMutations.Certain.class),
     HEADER_READ_LATE(
-            "a change is answered with the revision that the store has by then",
+            "a write returns the store's current revision instead of its own",
             method("io.metastore.server.grpc.kv.KvService", "reply", 1),
             AnswerMutations.HeaderLate.class),
     PREVIOUS_IS_NEW(
-            "a put that is asked for the value before it answers its own",
+            "a put returns the new value as prev_kv",
             method("io.metastore.storage.state.StateTxn", "put", 1),
             AnswerMutations.PreviousPresent.class),
     PUT_SKIPPED(
-            "the member m2 leaves out a put now and then",
+            "member m2 occasionally skips a put",
             method("io.metastore.storage.state.StateMachine", "apply", 3),
             WriteMutations.Skipped.class),
     COMPARE_IGNORED(
-            "some compares of transactions hold whatever the store has",
+            "some transaction compares succeed although they are false",
             method("io.metastore.storage.state.Compares", "allHold", 2),
             WriteMutations.Holds.class),
     TXN_TORN(
-            "each put of a transaction takes a revision of its own",
+            "each put of a transaction gets a separate revision",
             method("io.metastore.storage.state.StateTxn", "put", 1),
             TxnMutations.Torn.class),
     FAILED_TXN_COUNTS(
-            "a transaction that changes nothing takes a revision now and then",
+            "a transaction that changes nothing occasionally increments the revision",
             method("io.metastore.storage.mvcc.WriteTxn", "end", 0),
             TxnMutations.Counted.class),
     TXN_REFUSED_BY_ONE(
-            "a transaction that reads what is compacted is refused by its member, and done by the others",
+            "a transaction that reads a compacted revision is rejected by its proposer but applied by peers",
             method("io.metastore.server.replication.Applier", "applyOthers", 2),
             TxnMutations.Tolerated.class),
     REVISION_FALLS(
-            "a restarted member goes on one revision below the newest that it has",
+            "a restarted member resumes one revision below its latest stored revision",
             method("io.metastore.storage.mvcc.internal.txn.StoreState", "loadRevisions", 0),
             WriteMutations.Falls.class),
     COMPACTION_SKIPPED(
-            "the member m2 does not compact",
+            "member m2 skips compactions",
             method("io.metastore.storage.state.Command$Compact", "applyTo", 1),
             CompactionMutations.Skipped.class),
     COMPACTS_TOO_FAR(
-            "a compaction erases up to the revision behind its own",
+            "a compaction erases one revision more than requested",
             method("io.metastore.storage.mvcc.internal.compaction.Erasure$Job", "to", 0),
             CompactionMutations.TooFar.class),
     HASH_LACKS_LEASES(
-            "HashKV does not look at the leases of keys",
+            "HashKV ignores the lease IDs of keys",
             method("io.metastore.storage.mvcc.internal.compaction.KvHasher", "update", 3),
             AnswerMutations.LeaseNotHashed.class),
     SNAPSHOT_NO_LEASES(
-            "a member that was sent a snapshot knows no leases",
+            "a member loses all leases when it installs a snapshot",
             method("io.metastore.storage.lease.Lessor", "reload", 0),
             SnapshotMutations.LeasesLost.class),
     SNAPSHOT_OLD_CACHE(
-            "a member that was sent a snapshot keeps its cache of the state before",
+            "a member keeps its stale key cache when it installs a snapshot",
             method("io.metastore.storage.mvcc.internal.cache.CurrentKeys", "clearCache", 0),
             SnapshotMutations.Omitted.class),
     SNAPSHOT_NOT_TOLD(
-            "watchers are not told what a snapshot has brought",
+            "watchers are not notified of the changes in an installed snapshot",
             method("io.metastore.storage.watch.WatchHub", "reset", 0),
             SnapshotMutations.Omitted.class),
     EVENT_DROPPED(
-            "watchers that are up to date are not told of a change now and then",
+            "synced watchers occasionally miss an event",
             method("io.metastore.storage.watch.WatchHub", "published", 2),
             WatchMutations.Dropped.class),
     EVENT_TWICE(
-            "watchers that read history are told the last of it twice",
+            "unsynced watchers receive the last events of a history batch twice",
             method("io.metastore.storage.watch.Delivery", "found", 3),
             WatchMutations.Twice.class),
     PROGRESS_TOO_FAR(
-            "watchers are told that they have seen one revision more than they have",
+            "progress notifications are one revision ahead of the delivered events",
             method("io.metastore.storage.watch.WatchReply", "progress", 2),
             WatchMutations.TooFar.class),
     LEASE_FORGOTTEN(
-            "a new leader does not count the time of leases that there are",
+            "a new leader starts no expiry timers for existing leases",
             method("io.metastore.storage.lease.ExpiryQueue", "countAll", 1),
             LeaseMutations.NotCounted.class),
     LEASE_ENDS_EARLY(
-            "a new leader counts the time of leases as if ten seconds of it were over",
+            "a new leader expires existing leases ten seconds early",
             method("io.metastore.storage.lease.ExpiryQueue", "countAll", 1),
             LeaseMutations.Shortened.class),
     LEASE_ENDED_BY_ANY(
-            "members that do not lead end leases too, and know of no keep-alives",
+            "followers also expire leases, although they see no keep-alives",
             method("io.metastore.server.lease.RaftLeader", "readyTerm", 0),
             LeaseMutations.CountedByAnyone.class),
     LEASE_NOT_RENEWED(
-            "a member that does not lead answers keep-alives itself, as if it still did",
+            "a follower acknowledges keep-alives without forwarding them to the leader",
             method("io.metastore.server.lease.LeaderLeases", "renew", 1),
             LeaseMutations.NotRenewed.class),
     LEASE_LEAVES_KEYS(
-            "a lease ends and leaves its keys",
+            "the keys of an expired or revoked lease are not deleted",
             method("io.metastore.storage.lease.Lessor", "scanKeysNow", 1),
             LeaseMutations.KeysLeft.class),
     KEY_STAYS_ATTACHED(
-            "a key that is deleted, or put without its lease, stays attached",
+            "a key that is deleted, or put without its lease, stays attached to the lease",
             method("io.metastore.storage.state.StateTxn", "detach", 2),
             LeaseMutations.Attached.class),
     MEMBER_UNKNOWN(
-            "the member m2 does not note what m3 says of itself",
+            "member m2 ignores the attributes that m3 publishes",
             method("io.metastore.storage.state.Command$PublishMember", "applyTo", 1),
             MemberMutations.NotNoted.class);
 

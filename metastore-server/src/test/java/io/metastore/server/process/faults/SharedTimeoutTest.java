@@ -9,18 +9,18 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class PatienceTest {
+class SharedTimeoutTest {
 
     private final AtomicLong nanos = new AtomicLong();
-    private final Patience patience = new Patience(ofSeconds(30), nanos::get);
-    private final List<Duration> given = new ArrayList<>();
+    private final SharedTimeout timeout = new SharedTimeout(ofSeconds(30), nanos::get);
+    private final List<Duration> allowed = new ArrayList<>();
 
     @Test
     void eachWaitGetsFullTimeoutWhileAllSucceed() {
         waitFor(ofSeconds(29), true);
         waitFor(ofSeconds(29), true);
 
-        assertThat(given).containsExactly(ofSeconds(30), ofSeconds(30));
+        assertThat(allowed).containsExactly(ofSeconds(30), ofSeconds(30));
     }
 
     @Test
@@ -29,7 +29,7 @@ class PatienceTest {
         waitFor(ofSeconds(1), true);
         waitFor(ofSeconds(2), false);
 
-        assertThat(given).containsExactly(ofSeconds(30), Patience.LITTLE, Patience.LITTLE);
+        assertThat(allowed).containsExactly(ofSeconds(30), SharedTimeout.MINIMUM, SharedTimeout.MINIMUM);
     }
 
     @Test
@@ -37,15 +37,15 @@ class PatienceTest {
         waitFor(ofSeconds(4), false);
         waitFor(ofSeconds(1), true);
 
-        assertThat(given).containsExactly(ofSeconds(30), ofSeconds(26));
+        assertThat(allowed).containsExactly(ofSeconds(30), ofSeconds(26));
     }
 
-    private void waitFor(Duration taking, boolean comes) {
-        boolean came = patience.suffices(time -> {
-            given.add(time);
-            nanos.addAndGet(taking.toNanos());
-            return comes;
+    private void waitFor(Duration elapsed, boolean succeeds) {
+        boolean succeeded = timeout.await(time -> {
+            allowed.add(time);
+            nanos.addAndGet(elapsed.toNanos());
+            return succeeds;
         });
-        assertThat(came).isEqualTo(comes);
+        assertThat(succeeded).isEqualTo(succeeds);
     }
 }

@@ -10,40 +10,40 @@ import java.util.function.Predicate;
  * other events have had that time too, so later waits get only the remainder of one timeout, but at least a short
  * minimum.
  */
-final class Patience {
+final class SharedTimeout {
 
     /** The minimum wait: enough for a response to a call or a new stream. */
-    static final Duration LITTLE = Duration.ofSeconds(2);
+    static final Duration MINIMUM = Duration.ofSeconds(2);
 
-    private final Duration bound;
+    private final Duration timeout;
     private final LongSupplier nanos;
     private final long start;
-    private boolean disappointed;
+    private boolean anyFailed;
 
-    Patience(Duration bound) {
-        this(bound, System::nanoTime);
+    SharedTimeout(Duration timeout) {
+        this(timeout, System::nanoTime);
     }
 
-    Patience(Duration bound, LongSupplier nanos) {
-        this.bound = bound;
+    SharedTimeout(Duration timeout, LongSupplier nanos) {
+        this.timeout = timeout;
         this.nanos = nanos;
         this.start = nanos.getAsLong();
     }
 
     /** See {@link Eventually#holds}. */
     boolean holds(Eventually.Condition condition) {
-        return suffices(time -> Eventually.holds(time, condition));
+        return await(time -> Eventually.holds(time, condition));
     }
 
     /** Runs the wait with its share of the timeout, and returns whether it succeeded. */
-    boolean suffices(Predicate<Duration> wait) {
-        boolean came = wait.test(disappointed ? left() : bound);
-        disappointed |= !came;
-        return came;
+    boolean await(Predicate<Duration> wait) {
+        boolean succeeded = wait.test(anyFailed ? remaining() : timeout);
+        anyFailed |= !succeeded;
+        return succeeded;
     }
 
-    private Duration left() {
-        Duration left = bound.minusNanos(nanos.getAsLong() - start);
-        return left.compareTo(LITTLE) > 0 ? left : LITTLE;
+    private Duration remaining() {
+        Duration remaining = timeout.minusNanos(nanos.getAsLong() - start);
+        return remaining.compareTo(MINIMUM) > 0 ? remaining : MINIMUM;
     }
 }

@@ -1,7 +1,7 @@
 package io.metastore.server.process.failpoints;
 
 /** A situation in which a member reaches a failpoint. */
-public enum Occasion {
+public enum Trigger {
     /** Any member serves client requests. */
     SERVES,
     LEADS,
@@ -13,8 +13,8 @@ public enum Occasion {
     GETS_SNAPSHOT,
     /** The member is leader when a follower needs a snapshot. */
     SENDS_SNAPSHOT,
-    TAKES_THE_LEAD,
-    HANDS_OVER,
+    BECOMES_LEADER,
+    TRANSFERS_LEADERSHIP,
     /** The member was a partitioned leader with unreplicated entries, and reconnects. */
     WAS_DEPOSED,
     /** The member is leader when a learner is added. */
@@ -23,10 +23,10 @@ public enum Occasion {
     DEFRAGMENTS;
 
     /** Whether this situation occurs in a single-member cluster. */
-    boolean comesAlone() {
+    boolean occursWithoutPeers() {
         return switch (this) {
             case SERVES, LEADS, RESTARTS, SENDS_BACKUP, DEFRAGMENTS -> true;
-            case JOINS, GETS_SNAPSHOT, SENDS_SNAPSHOT, TAKES_THE_LEAD, HANDS_OVER, WAS_DEPOSED, ADDS_MEMBER -> false;
+            case JOINS, GETS_SNAPSHOT, SENDS_SNAPSHOT, BECOMES_LEADER, TRANSFERS_LEADERSHIP, WAS_DEPOSED, ADDS_MEMBER -> false;
         };
     }
 }

@@ -13,20 +13,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Machine capabilities that faults require. */
-enum Means {
+enum Capability {
     NONE,
     /** A disk for each member: {@link LoopDisk}. */
     DISKS,
     /** An LD_PRELOAD library: {@link Preload}. */
     PRELOAD;
 
-    /** Returns the faults that this machine supports, except failpoint faults. Probes as {@link #areThere} does. */
+    /** Returns the faults that this machine supports, except failpoint faults. Probes as {@link #isAvailable} does. */
     static Set<FaultKind> possible(Path directory) {
         Set<FaultKind> possible = EnumSet.allOf(FaultKind.class);
         possible.removeIf(FaultKind::isAtFailpoint);
-        for (Means means : values()) {
-            if (!means.areThere(directory)) {
-                possible.removeIf(kind -> kind.means() == means);
+        for (Capability capability : values()) {
+            if (!capability.isAvailable(directory)) {
+                possible.removeIf(kind -> kind.capability() == capability);
             }
         }
         return possible;
@@ -36,35 +36,35 @@ enum Means {
      * Probes the capability in the directory. If it is missing, prints what is skipped and why, or fails if
      * METASTORE_REQUIRE_FAULTS=1.
      */
-    boolean areThere(Path directory) {
+    boolean isAvailable(Path directory) {
         Optional<String> reason = missing(directory);
         if (reason.isEmpty()) {
             return true;
         }
-        List<FaultKind> left = Stream.of(FaultKind.values())
-                .filter(kind -> kind.means() == this)
+        List<FaultKind> skipped = Stream.of(FaultKind.values())
+                .filter(kind -> kind.capability() == this)
                 .toList();
         if (Binaries.areFaultsRequired()) {
-            throw new AssertionError("%s cannot be injected: %s".formatted(left, reason.get()));
+            throw new AssertionError("%s cannot be injected: %s".formatted(skipped, reason.get()));
         }
-        System.out.printf("skipped: %s: %s%n", left, reason.get());
+        System.out.printf("skipped: %s: %s%n", skipped, reason.get());
         return false;
     }
 
     /** Whether any of the steps needs this capability. */
-    boolean areNeededFor(Collection<FaultStep> steps) {
-        return steps.stream().anyMatch(step -> step.kind().means() == this);
+    boolean isNeededFor(Collection<FaultStep> steps) {
+        return steps.stream().anyMatch(step -> step.kind().capability() == this);
     }
 
     private Optional<String> missing(Path directory) {
         return switch (this) {
             case NONE -> Optional.empty();
-            case DISKS -> LoopDisk.missing().or(() -> tried(directory));
+            case DISKS -> LoopDisk.missing().or(() -> probeLoopDisk(directory));
             case PRELOAD -> Preload.missing();
         };
     }
 
-    private static Optional<String> tried(Path directory) {
+    private static Optional<String> probeLoopDisk(Path directory) {
         Path image = directory.resolve("trial.img");
         Path mountPoint = directory.resolve("trial");
         try {

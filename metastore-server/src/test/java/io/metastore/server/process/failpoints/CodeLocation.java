@@ -14,7 +14,7 @@ import net.bytebuddy.jar.asm.Type;
  * @param callee the name of the called method; empty for an entry or a return
  * @param call the position among the calls to that method, in code order and starting at 1
  */
-record Place(String type, String method, Side side, String callee, int call) {
+record CodeLocation(String type, String method, Side side, String callee, int call) {
 
     enum Side {
         ENTRY,
@@ -23,25 +23,25 @@ record Place(String type, String method, Side side, String callee, int call) {
         AFTER
     }
 
-    static Place entry(String type, String method) {
-        return new Place(type, method, Side.ENTRY, "", 0);
+    static CodeLocation entry(String type, String method) {
+        return new CodeLocation(type, method, Side.ENTRY, "", 0);
     }
 
-    static Place exit(String type, String method) {
-        return new Place(type, method, Side.EXIT, "", 0);
+    static CodeLocation exit(String type, String method) {
+        return new CodeLocation(type, method, Side.EXIT, "", 0);
     }
 
-    static Place before(String type, String method, String callee) {
-        return new Place(type, method, Side.BEFORE, callee, 1);
+    static CodeLocation before(String type, String method, String callee) {
+        return new CodeLocation(type, method, Side.BEFORE, callee, 1);
     }
 
-    static Place after(String type, String method, String callee) {
-        return new Place(type, method, Side.AFTER, callee, 1);
+    static CodeLocation after(String type, String method, String callee) {
+        return new CodeLocation(type, method, Side.AFTER, callee, 1);
     }
 
     /** Selects a later call site of the same method. */
-    Place atCall(int number) {
-        return new Place(type, method, side, callee, number);
+    CodeLocation atCall(int number) {
+        return new CodeLocation(type, method, side, callee, number);
     }
 
     /**
@@ -55,27 +55,27 @@ record Place(String type, String method, Side side, String callee, int call) {
         Weaver weaver = new Weaver(writer, this, failpoint);
         reader.accept(weaver, 0);
         if (!weaver.found) {
-            throw new IllegalStateException("there is no " + this);
+            throw new IllegalStateException("location not found: " + this);
         }
         return writer.toByteArray();
     }
 
     private static final class Weaver extends ClassVisitor {
 
-        private final Place place;
+        private final CodeLocation location;
         private final int failpoint;
         private boolean found;
 
-        Weaver(ClassVisitor next, Place place, int failpoint) {
+        Weaver(ClassVisitor next, CodeLocation location, int failpoint) {
             super(Opcodes.ASM9, next);
-            this.place = place;
+            this.location = location;
             this.failpoint = failpoint;
         }
 
         @Override
         public MethodVisitor visitMethod(int access, String name, String type, String generic, String[] thrown) {
             MethodVisitor next = super.visitMethod(access, name, type, generic, thrown);
-            return name.equals(place.method()) ? new InMethod(next) : next;
+            return name.equals(location.method()) ? new InMethod(next) : next;
         }
 
         private final class InMethod extends MethodVisitor {
@@ -89,27 +89,27 @@ record Place(String type, String method, Side side, String callee, int call) {
             @Override
             public void visitCode() {
                 super.visitCode();
-                passIf(place.side() == Side.ENTRY);
+                insertTrapIf(location.side() == Side.ENTRY);
             }
 
             @Override
             public void visitInsn(int opcode) {
-                passIf(place.side() == Side.EXIT && opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN);
+                insertTrapIf(location.side() == Side.EXIT && opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN);
                 super.visitInsn(opcode);
             }
 
             @Override
             public void visitMethodInsn(int opcode, String owner, String name, String type, boolean ofInterface) {
-                if (name.equals(place.callee())) {
+                if (name.equals(location.callee())) {
                     calls++;
                 }
-                boolean meant = name.equals(place.callee()) && calls == place.call();
-                passIf(meant && place.side() == Side.BEFORE);
+                boolean isTarget = name.equals(location.callee()) && calls == location.call();
+                insertTrapIf(isTarget && location.side() == Side.BEFORE);
                 super.visitMethodInsn(opcode, owner, name, type, ofInterface);
-                passIf(meant && place.side() == Side.AFTER);
+                insertTrapIf(isTarget && location.side() == Side.AFTER);
             }
 
-            private void passIf(boolean here) {
+            private void insertTrapIf(boolean here) {
                 if (here) {
                     found = true;
                     super.visitLdcInsn(failpoint);

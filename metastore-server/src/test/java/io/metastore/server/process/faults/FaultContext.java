@@ -21,21 +21,21 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The cluster and clients that faults act on. Checks that the expected members serve during and after a fault. */
-final class Scene {
+final class FaultContext {
 
-    static final Duration EFFECT_BOUND = Duration.ofSeconds(20);
+    static final Duration EFFECT_TIMEOUT = Duration.ofSeconds(20);
     /** The timeout for events that need many writes, such as a snapshot, on a busy machine. */
-    static final Duration WORK_BOUND = Duration.ofSeconds(60);
+    static final Duration WORK_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final Duration SERVING_BOUND = Duration.ofSeconds(30);
+    private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(30);
     /** The maximum election timeout with the default settings. */
-    private static final Duration ELECTION = Duration.ofSeconds(2);
+    private static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
     private final ProcessCluster cluster;
     private final ClusterLoad load;
     private final List<Violation> violations = new ArrayList<>();
 
-    Scene(ProcessCluster cluster, ClusterLoad load) {
+    FaultContext(ProcessCluster cluster, ClusterLoad load) {
         this.cluster = cluster;
         this.load = load;
     }
@@ -54,13 +54,13 @@ final class Scene {
 
     long appliedIndex(int member) {
         return MaintenanceGrpc.newBlockingStub(load.channel(member))
-                .withDeadlineAfter(EFFECT_BOUND.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(EFFECT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance())
                 .getRaftAppliedIndex();
     }
 
     /** The voters. */
-    Set<Integer> everyone() {
+    Set<Integer> voters() {
         Set<Integer> all = new TreeSet<>();
         for (int i = 0; i < cluster.members().size(); i++) {
             all.add(i);
@@ -68,8 +68,8 @@ final class Scene {
         return all;
     }
 
-    Set<Integer> othersThan(Collection<Integer> members) {
-        Set<Integer> others = everyone();
+    Set<Integer> votersExcept(Collection<Integer> members) {
+        Set<Integer> others = voters();
         others.removeAll(members);
         return others;
     }
@@ -83,8 +83,8 @@ final class Scene {
     }
 
     /** Sends SIGKILL to the members. */
-    void kill(Collection<Integer> doomed) {
-        doomed.forEach(member -> member(member).kill());
+    void kill(Collection<Integer> victims) {
+        victims.forEach(member -> member(member).kill());
     }
 
     /** Starts members that are down, and waits until all members serve. */
@@ -95,18 +95,18 @@ final class Scene {
     }
 
     String awaitOtherLeader(FaultStep step, int leader) {
-        awaitLeaderAmong(step, othersThan(Set.of(leader)));
+        awaitLeaderAmong(step, votersExcept(Set.of(leader)));
         return "another leader";
     }
 
     /** Returns the first of these members to report itself as leader. */
     int awaitLeaderAmong(FaultStep step, Set<Integer> members) {
-        return awaitLeaderAmong(step, members, EFFECT_BOUND);
+        return awaitLeaderAmong(step, members, EFFECT_TIMEOUT);
     }
 
-    int awaitLeaderAmong(FaultStep step, Set<Integer> members, Duration bound) {
+    int awaitLeaderAmong(FaultStep step, Set<Integer> members, Duration timeout) {
         int[] found = new int[1];
-        Eventually.await(bound, () -> step + ": a leader among " + members, () -> {
+        Eventually.await(timeout, () -> step + ": a leader among " + members, () -> {
             found[0] = load.leadership().among(members).orElse(-1);
             return found[0] >= 0;
         });
@@ -114,26 +114,26 @@ final class Scene {
     }
 
     /** Waits for the fault's duration, and until the unaffected members have acknowledged writes. */
-    void last(FaultStep step, Collection<Integer> victims) {
-        long end = System.nanoTime() + step.lasting().toNanos();
+    void sustain(FaultStep step, Collection<Integer> victims) {
+        long end = System.nanoTime() + step.duration().toNanos();
         if (step.kind().leavesMajority()) {
-            awaitWrites(step, othersThan(victims), Rule.MAJORITY_SERVES, () -> {});
+            awaitWrites(step, votersExcept(victims), Rule.MAJORITY_SERVES, () -> {});
         }
-        Eventually.holds(step.lasting(), () -> System.nanoTime() - end > 0);
+        Eventually.holds(step.duration(), () -> System.nanoTime() - end > 0);
     }
 
-    /** Like {@link #last}, but any majority may serve. Returns the members that acknowledge writes at the end. */
-    List<Integer> lastWithAnyMajority(FaultStep step) {
+    /** Like {@link #sustain}, but any majority may serve. Returns the members that acknowledge writes at the end. */
+    List<Integer> sustainWithAnyMajority(FaultStep step) {
         // Before this time, an acknowledged write may predate the fault, and elections may not have started yet.
-        LockSupport.parkNanos(step.lasting().plus(ELECTION).toNanos());
-        Map<Integer, Long> before = acknowledgedWrites(everyone());
-        Supplier<List<Integer>> serving = () -> everyone().stream()
+        LockSupport.parkNanos(step.duration().plus(MAX_ELECTION_TIMEOUT).toNanos());
+        Map<Integer, Long> before = acknowledgedWrites(voters());
+        Supplier<List<Integer>> serving = () -> voters().stream()
                 .filter(member -> load.acknowledgedWrites(member) > before.get(member))
                 .toList();
-        if (!Eventually.holds(SERVING_BOUND, () -> serving.get().size() > before.size() / 2)) {
+        if (!Eventually.holds(SERVING_TIMEOUT, () -> serving.get().size() > before.size() / 2)) {
             violated(
                     Rule.MAJORITY_SERVES,
-                    "%s: within %s writes were acknowledged at %s only".formatted(step, SERVING_BOUND, serving.get()));
+                    "%s: within %s writes were acknowledged at %s only".formatted(step, SERVING_TIMEOUT, serving.get()));
         }
         return serving.get();
     }
@@ -143,30 +143,30 @@ final class Scene {
     }
 
     /** Waits until all members serve, running the action repeatedly meanwhile. */
-    void awaitAllServe(FaultStep step, Runnable meanwhile) {
-        awaitWrites(step, everyone(), Rule.SERVES_AFTER_HEALING, meanwhile);
+    void awaitAllServe(FaultStep step, Runnable action) {
+        awaitWrites(step, voters(), Rule.SERVES_AFTER_HEALING, action);
     }
 
     /** True once each member has acknowledged a write after this call. */
     BooleanSupplier allServeFromNow() {
-        Map<Integer, Long> before = acknowledgedWrites(everyone());
+        Map<Integer, Long> before = acknowledgedWrites(voters());
         return () -> before.keySet().stream().allMatch(member -> load.acknowledgedWrites(member) > before.get(member));
     }
 
-    private void awaitWrites(FaultStep step, Set<Integer> members, Rule rule, Runnable meanwhile) {
+    private void awaitWrites(FaultStep step, Set<Integer> members, Rule rule, Runnable action) {
         Map<Integer, Long> before = acknowledgedWrites(members);
-        Patience patience = new Patience(SERVING_BOUND);
+        SharedTimeout sharedTimeout = new SharedTimeout(SERVING_TIMEOUT);
         for (int member : members) {
-            patience.holds(() -> {
-                boolean hadEnded = !member(member).isAlive();
-                meanwhile.run(); // may restart the member
+            sharedTimeout.holds(() -> {
+                boolean hadExited = !member(member).isAlive();
+                action.run(); // may restart the member
                 return load.acknowledgedWrites(member) > before.get(member)
-                        || (hadEnded && !member(member).isAlive());
+                        || (hadExited && !member(member).isAlive());
             });
             if (load.acknowledgedWrites(member) <= before.get(member)) {
                 violated(
                         rule,
-                        "%s: no write at member %d was acknowledged within %s".formatted(step, member, SERVING_BOUND));
+                        "%s: no write at member %d was acknowledged within %s".formatted(step, member, SERVING_TIMEOUT));
             }
         }
     }
@@ -175,9 +175,9 @@ final class Scene {
         return members.stream().collect(Collectors.toMap(member -> member, load::acknowledgedWrites));
     }
 
-    static void require(boolean effective, FaultStep step, String what) {
+    static void require(boolean effective, FaultStep step, String reason) {
         if (!effective) {
-            throw new AssertionError("%s had no effect: %s".formatted(step, what));
+            throw new AssertionError("%s had no effect: %s".formatted(step, reason));
         }
     }
 }

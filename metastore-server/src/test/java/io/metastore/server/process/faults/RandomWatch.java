@@ -6,9 +6,9 @@ import io.metastore.api.rpc.WatchCreateRequest.FilterType;
 import java.util.Random;
 
 /** Generates a watch request for a small part of the key space, starting at or near a revision. */
-final class AnyWatch {
+final class RandomWatch {
 
-    private AnyWatch() {}
+    private RandomWatch() {}
 
     static WatchCreateRequest near(long revision, Random random) {
         return from(random.nextInt(4) == 0 ? 0 : Math.max(1, revision - 100 + random.nextInt(150)), random);

@@ -28,114 +28,114 @@ import java.util.function.Predicate;
  * Flips bits in a stopped member's files. The member must report the corruption and refuse to start, or exit as soon as
  * it reads the bits. It is then replaced as an operator would: removed, wiped, added and started.
  */
-final class DamageFaults {
+final class OfflineCorruptionFaults {
 
-    private static final Duration BOUND = Duration.ofSeconds(60);
-    private static final int ANSWER_SECONDS = 5;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final int DEADLINE_SECONDS = 5;
     private static final String READY = "ready to serve client requests";
     /** Logged only when a newer snapshot with valid checksums has replaced all state files. */
     private static final String STATE_REPLACED = "snapshot loaded";
 
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
-    private final Scene scene;
+    private final FaultContext context;
 
-    DamageFaults(Scene scene) {
-        this.scene = scene;
+    OfflineCorruptionFaults(FaultContext context) {
+        this.context = context;
     }
 
     String flipInLog(FaultStep step, int victim) {
-        Path log = scene.member(victim).dataDir().resolve("member/raft/log");
+        Path log = context.member(victim).dataDir().resolve("member/raft/log");
         long[] applied = new long[1];
-        Eventually.await(Scene.WORK_BOUND, () -> step + ": synced and committed entries in " + log, () -> {
-            applied[0] = scene.appliedIndex(victim);
+        Eventually.await(FaultContext.WORK_TIMEOUT, () -> step + ": synced and committed entries in " + log, () -> {
+            applied[0] = context.appliedIndex(victim);
             return !LogBits.of(log, applied[0]).isEmpty();
         });
-        scene.kill(Set.of(victim));
+        context.kill(Set.of(victim));
         List<BitFlips.Range> frames = LogBits.of(log, applied[0]);
-        Scene.require(!frames.isEmpty(), step, "no synced and committed entry in " + log);
+        FaultContext.require(!frames.isEmpty(), step, "no synced and committed entry in " + log);
         BitFlips flips = LogBits.choose(frames, step.random());
-        flips.inflict();
-        return flips + ", " + noticedAndReplaced(step, victim, "(?s).*raft log is damaged: .*", logged -> false);
+        flips.apply();
+        return flips + ", " + checkDetectionAndReplace(step, victim, "(?s).*raft log is damaged: .*", logged -> false);
     }
 
     String flipInState(FaultStep step, int victim) {
-        Path state = scene.member(victim).dataDir().resolve("member/state");
-        Eventually.await(Scene.WORK_BOUND, () -> step + ": tables in " + state, () -> !StateBits.tables(state)
+        Path state = context.member(victim).dataDir().resolve("member/state");
+        Eventually.await(FaultContext.WORK_TIMEOUT, () -> step + ": tables in " + state, () -> !StateBits.tables(state)
                 .isEmpty());
-        scene.kill(Set.of(victim));
+        context.kill(Set.of(victim));
         BitFlips flips = StateBits.choose(state, step.random());
-        flips.inflict();
+        flips.apply();
         return flips + ", "
-                + noticedAndReplaced(
+                + checkDetectionAndReplace(
                         step,
                         victim,
                         "(?s).*(Corruption|checksum mismatch|MANIFEST-[0-9]+ is damaged).*",
                         logged -> logged.contains(STATE_REPLACED));
     }
 
-    /** @param isGone whether the member's output shows that the corrupt data no longer exists */
-    private String noticedAndReplaced(FaultStep step, int victim, String complaint, Predicate<String> isGone) {
-        ProcessMember member = scene.member(victim);
+    /** @param isRepaired whether the member's output shows that the corrupt data no longer exists */
+    private String checkDetectionAndReplace(FaultStep step, int victim, String errorPattern, Predicate<String> isRepaired) {
+        ProcessMember member = context.member(victim);
         member.launch();
         Eventually.await(
-                BOUND,
-                () -> step + ": member " + victim + " neither serves nor ends",
+                TIMEOUT,
+                () -> step + ": member " + victim + " becomes ready or exits",
                 () -> !member.isAlive() || member.logOfThisStart().contains(READY));
         String effect = "refused to start";
         if (member.isAlive()) {
-            effect = "served until it met them";
-            Eventually.holds(Scene.EFFECT_BOUND, () -> {
+            effect = "served until it read the corrupt data";
+            Eventually.holds(FaultContext.EFFECT_TIMEOUT, () -> {
                 if (member.isAlive()) {
-                    readEverything(scene.load().channel(victim));
+                    readEverything(context.load().channel(victim));
                 }
-                return !member.isAlive() || isGone.test(member.logOfThisStart());
+                return !member.isAlive() || isRepaired.test(member.logOfThisStart());
             });
         }
         if (member.isAlive()) {
-            if (isGone.test(member.logOfThisStart())) {
-                effect = "got the leader's state before it met them";
+            if (isRepaired.test(member.logOfThisStart())) {
+                effect = "installed the leader's snapshot before it read the corrupt data";
             } else {
-                scene.violated(
-                        Rule.DAMAGE_IS_REPORTED,
-                        "%s: member %d serves from damaged files:%n%s".formatted(step, victim, member.logTail()));
+                context.violated(
+                        Rule.CORRUPTION_IS_REPORTED,
+                        "%s: member %d serves from corrupt files:%n%s".formatted(step, victim, member.logTail()));
             }
-            scene.kill(Set.of(victim));
+            context.kill(Set.of(victim));
         } else {
-            if (member.exitCode() == 0 || !member.logOfThisStart().matches(complaint)) {
-                scene.violated(
-                        Rule.DAMAGE_IS_REPORTED,
-                        "%s: member %d ended with exit code %d and does not say why:%n%s"
+            if (member.exitCode() == 0 || !member.logOfThisStart().matches(errorPattern)) {
+                context.violated(
+                        Rule.CORRUPTION_IS_REPORTED,
+                        "%s: member %d exited with code %d and logged no cause:%n%s"
                                 .formatted(step, victim, member.exitCode(), member.logTail()));
             }
         }
         effect += ", exit code " + member.exitCode();
-        scene.last(step, Set.of(victim));
+        context.sustain(step, Set.of(victim));
         long began = System.nanoTime();
         removeAndAdd(step, victim);
-        scene.restart(step, Set.of(victim));
+        context.restart(step, Set.of(victim));
         return "%s, replaced in %d ms".formatted(effect, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
     }
 
     /** Reads everything that a client can. Any request may hit the corruption and fail. */
     static void readEverything(Channel channel) {
-        List<Runnable> questions = List.of(
+        List<Runnable> requests = List.of(
                 () -> KVGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                         .range(RangeRequest.newBuilder()
                                 .setKey(ALL)
                                 .setRangeEnd(ALL)
                                 .setSerializable(true)
                                 .build()),
                 () -> MaintenanceGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                         .hashKV(HashKVRequest.getDefaultInstance()),
                 () -> MaintenanceGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                         .defragment(DefragmentRequest.getDefaultInstance()));
-        for (Runnable question : questions) {
+        for (Runnable request : requests) {
             try {
-                question.run();
+                request.run();
             } catch (StatusRuntimeException failed) {
                 // Expected: the caller waits for the member to exit.
             }
@@ -144,19 +144,19 @@ final class DamageFaults {
 
     /** Removes and re-adds a stopped member, which joins as a new member at its next start. */
     void removeAndAdd(FaultStep step, int victim) {
-        ProcessMember member = scene.member(victim);
-        Set<Integer> others = scene.othersThan(Set.of(victim));
+        ProcessMember member = context.member(victim);
+        Set<Integer> peers = context.votersExcept(Set.of(victim));
         // A request without a response may have been applied, so each attempt reads the member list first.
         long[] removed = new long[1];
-        Eventually.await(BOUND, () -> step + ": member " + victim + " is removed and added", () -> {
-            int other = others.stream()
-                    .filter(each -> scene.load().answers(each, false))
+        Eventually.await(TIMEOUT, () -> step + ": member " + victim + " is removed and added", () -> {
+            int peer = peers.stream()
+                    .filter(each -> context.load().responds(each, false))
                     .findFirst()
                     .orElseThrow();
             ClusterGrpc.ClusterBlockingStub cluster = ClusterGrpc.newBlockingStub(
-                            scene.load().channel(other))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS);
-            List<Member> same =
+                            context.load().channel(peer))
+                    .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
+            List<Member> matching =
                     cluster
                             .memberList(MemberListRequest.newBuilder()
                                     .setLinearizable(true)
@@ -165,13 +165,13 @@ final class DamageFaults {
                             .stream()
                             .filter(each -> each.getPeerURLsList().contains(member.peerUrl()))
                             .toList();
-            if (same.isEmpty()) {
+            if (matching.isEmpty()) {
                 cluster.memberAdd(MemberAddRequest.newBuilder()
                         .addPeerURLs(member.peerUrl())
                         .build());
                 return false;
             }
-            long id = same.get(0).getID();
+            long id = matching.get(0).getID();
             if (removed[0] == 0) {
                 removed[0] = id;
             }

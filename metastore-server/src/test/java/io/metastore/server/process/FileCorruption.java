@@ -13,13 +13,13 @@ import java.util.Random;
  *
  * @param file the path relative to the data directory
  */
-record FileDamage(Part part, Path file, String what) {
+record FileCorruption(FileGroup group, Path file, String description) {
 
     private static final int SECTOR_BYTES = 512;
     private static final int MAX_DRAWS = 100;
 
     /** Groups of files, each chosen with equal probability regardless of size. */
-    enum Part {
+    enum FileGroup {
         LOG_SEGMENT("member/raft/log/.*\\.log"),
         STABLE_MARK("member/raft/log/[^.]*"),
         VOTE("member/raft/meta/.*"),
@@ -29,20 +29,20 @@ record FileDamage(Part part, Path file, String what) {
         SNAPSHOT_STATE("member/raft/snapshot/[^/]*/state/.*"),
         SNAPSHOT_MANIFEST("member/raft/snapshot/[^/]*/[^/]*");
 
-        private final String names;
+        private final String pattern;
 
-        Part(String names) {
-            this.names = names;
+        FileGroup(String pattern) {
+            this.pattern = pattern;
         }
     }
 
     private enum Kind {
         BIT_FLIPPED,
         SECTOR_ZEROED,
-        CUT_SHORT,
+        TRUNCATED,
         DELETED,
         /** The file gets the content of another file in its directory. */
-        MIXED_UP,
+        REPLACED,
         /** The file gets its content from the member's previous run. */
         STALE
     }
@@ -52,24 +52,24 @@ record FileDamage(Part part, Path file, String what) {
      *
      * @param earlier an older copy of the directory
      */
-    static FileDamage inflict(Path data, Path earlier, Random random) throws IOException {
-        Part part = any(List.of(Part.values()), random);
+    static FileCorruption apply(Path data, Path earlier, Random random) throws IOException {
+        FileGroup group = pick(List.of(FileGroup.values()), random);
         List<Path> files = FileTrees.files(data).stream()
                 .map(data::relativize)
-                .filter(file -> file.toString().matches(part.names))
+                .filter(file -> file.toString().matches(group.pattern))
                 .toList();
         if (files.isEmpty()) {
-            throw new AssertionError("no file of %s among %s".formatted(part, FileTrees.files(data)));
+            throw new AssertionError("no file of %s among %s".formatted(group, FileTrees.files(data)));
         }
         for (int draw = 0; draw < MAX_DRAWS; draw++) {
-            Path file = any(files, random);
-            Kind kind = any(List.of(Kind.values()), random);
-            Optional<String> what = change(kind, data.resolve(file), earlier.resolve(file), random);
-            if (what.isPresent()) {
-                return new FileDamage(part, file, what.get());
+            Path file = pick(files, random);
+            Kind kind = pick(List.of(Kind.values()), random);
+            Optional<String> description = change(kind, data.resolve(file), earlier.resolve(file), random);
+            if (description.isPresent()) {
+                return new FileCorruption(group, file, description.get());
             }
         }
-        throw new AssertionError("nothing can be damaged in " + files);
+        throw new AssertionError("nothing can be corrupted in " + files);
     }
 
     /** Returns empty if this kind of corruption would not change the file. */
@@ -85,41 +85,41 @@ record FileDamage(Part part, Path file, String what) {
         }
         int at = random.nextInt(used);
         byte[] after = before.clone();
-        String what = kind + " at " + at;
+        String description = kind + " at " + at;
         switch (kind) {
             case BIT_FLIPPED -> after[at] ^= (byte) (1 << random.nextInt(Byte.SIZE));
             case SECTOR_ZEROED -> {
                 int start = at - at % SECTOR_BYTES;
                 Arrays.fill(after, start, Math.min(after.length, start + SECTOR_BYTES), (byte) 0);
             }
-            case CUT_SHORT -> after = Arrays.copyOf(before, at);
+            case TRUNCATED -> after = Arrays.copyOf(before, at);
             case DELETED -> {
                 Files.delete(file);
                 return Optional.of(kind.name());
             }
-            case MIXED_UP -> {
-                Path other = any(FileTrees.files(file.getParent()), random);
+            case REPLACED -> {
+                Path other = pick(FileTrees.files(file.getParent()), random);
                 after = Files.readAllBytes(other);
-                what = kind + " with " + other.getFileName();
+                description = kind + " with " + other.getFileName();
             }
             case STALE -> {
                 after = Files.exists(earlier) ? Files.readAllBytes(earlier) : before;
-                what = kind.name();
+                description = kind.name();
             }
         }
         if (Arrays.equals(after, before)) {
             return Optional.empty();
         }
         Files.write(file, after);
-        return Optional.of(what);
+        return Optional.of(description);
     }
 
-    private static <T> T any(List<T> all, Random random) {
+    private static <T> T pick(List<T> all, Random random) {
         return all.get(random.nextInt(all.size()));
     }
 
     @Override
     public String toString() {
-        return file + " " + what;
+        return file + " " + description;
     }
 }

@@ -56,12 +56,12 @@ final class AnalysisSections {
                 .sorted(above ? byRatio.reversed() : byRatio)
                 .toList();
         if (chosen.isEmpty()) {
-            return List.of(all.isEmpty() ? "not measured on both servers" : "in no row of this run");
+            return List.of(all.isEmpty() ? "not measured on both servers" : "no rows");
         }
         List<String> lines = new ArrayList<>();
         lines.add(String.format(
                 Locale.ROOT,
-                "%d of %d rows, largest difference first: %s",
+                "%d of %d rows, with the largest differences in %s",
                 chosen.size(),
                 all.size(),
                 String.join(
@@ -119,7 +119,7 @@ final class AnalysisSections {
                 comparison(recording, "Txn throughput", "w5", Figure.PER_SECOND, "~500 txn/sec", "not published"),
                 comparison(
                         recording,
-                        "P99 latency of pairs, ms",
+                        "P99 latency of PUT+GET pairs, ms",
                         "w1",
                         Figure.P99_MICROS.times(1e-3),
                         "<100 ms",
@@ -129,8 +129,8 @@ final class AnalysisSections {
 
                 ### Expected Performance Profile
 
-                The two columns on the right are what the earlier report expected of etcd and had measured of itself; those on the
-                left were measured here, on one machine, with one client and one workload.
+                The last two columns quote the report of axfor/MetaStore: its expectation for etcd, and its own result.
+                The other columns were measured in this run.
 
                 %s
                 ---
@@ -140,8 +140,8 @@ final class AnalysisSections {
                         "etcd",
                         "MetaStore",
                         "MetaStore / etcd",
-                        "expected of etcd then",
-                        "MetaStore (Go) then"),
+                        "etcd, as expected by axfor/MetaStore",
+                        "published (Go)"),
                 rows));
     }
 
@@ -160,19 +160,20 @@ final class AnalysisSections {
         return """
                 ## Resource Utilization
 
-                These figures cover the two single-member servers over %s. MetaStore's resident memory
-                grows under load and shrinks only when the member is idle.
+                These figures cover the two single-member servers over %s. MetaStore uses RocksDB here; its heap
+                grows under load and shrinks when the load stops. Peak memory, GC and total CPU include the warm-up.
+                Disk figures count the I/O of all processes on the device.
 
                 ### Memory Usage
-                - Initial memory, MiB: %s
-                - Peak memory, MiB: %s
-                - Memory growth rate: %s
+                - Initial memory (RSS after the warm-up), MiB: %s
+                - Peak memory (RSS), MiB: %s
+                - Memory growth (RSS change from the warm-up to the last row): %s
                 - GC pressure: %s
 
                 ### CPU Usage
                 - Average CPU: %s
                 - Peak CPU: %s
-                - CPU distribution: server CPU per operation is in each table; in total %s
+                - Total CPU: %s
 
                 ### Disk I/O
                 - Write throughput, MiB/s under sustained load: %s
@@ -235,7 +236,7 @@ final class AnalysisSections {
         Optional<Double> before = recording.resource(server, "before", "rss_bytes");
         Optional<Double> after = recording.resource(server, "after", "rss_bytes");
         return before.isPresent() && after.isPresent()
-                ? "%s MiB more after all rows than after the warm-up"
+                ? "%s MiB"
                         .formatted(Numbers.text((after.get() - before.get()) / 1048576))
                 : "not measured: no process statistics";
     }
@@ -245,15 +246,15 @@ final class AnalysisSections {
         Optional<Double> total = recording.resource(server, "after", "gc_pause_ms");
         Optional<Double> longest = recording.resource(server, "after", "gc_longest_ms");
         return pauses.isPresent() && total.isPresent() && longest.isPresent()
-                ? "%s pauses of %s ms in all, the longest %s ms"
+                ? "%s pauses totalling %s ms, the longest %s ms"
                         .formatted(Numbers.text(pauses.get()), Numbers.text(total.get()), Numbers.text(longest.get()))
-                : "not measured: the server was running before";
+                : "not measured: external server";
     }
 
     private static String peakCores(Recording recording, String server) {
         return Timelines.values(recording, "w2", server, "server_cores").stream()
                 .max(Comparator.naturalOrder())
-                .map(cores -> Numbers.text(cores) + " cores in an interval of the sustained load")
+                .map(cores -> Numbers.text(cores) + " cores in the busiest interval of the last sustained round")
                 .orElseGet(() -> "not measured: " + recording.missingReason("w2", server));
     }
 }

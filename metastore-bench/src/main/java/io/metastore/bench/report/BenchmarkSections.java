@@ -53,17 +53,17 @@ final class BenchmarkSections {
                                 ? MicroBenchmarks.bytesPerOperation(recording, row)
                                         .map(Numbers::text)
                                         .orElseGet(() -> "not measured: " + MicroBenchmarks.missingReason(recording))
-                                : "not measured: JMH reaches a JVM only",
-                        ours ? "not measured: JMH counts bytes" : "not measured: JMH reaches a JVM only"));
+                                : "not measured: JVM only",
+                                ours ? "not measured: JMH counts bytes" : "not measured: JVM only"));
             }
         }
         return """
                 ### Core Operations (Sequential)
 
                 One worker on one connection, in a closed loop. Throughput is derived from the mean latency.
-                A range reads 100 keys; TXN creates an absent key; WATCH is from a put to its event, on an open watch; LEASE
-                is a grant, a put under it and a revocation, and DELETE's server CPU includes the put before it. Memory is what
-                client and server together allocate in one JVM, by JMH's GC profiler.
+                RANGE reads 100 keys. TXN creates an absent key. WATCH is the time from a put to its event on an open watch.
+                LEASE grants a lease, attaches a key and revokes the lease. DELETE's server CPU includes the preceding put.
+                Memory is the heap allocation of client and server in one JVM, from JMH's GC profiler.
 
                 %s""".formatted(Markdown.table(
                 List.of(
@@ -79,8 +79,8 @@ final class BenchmarkSections {
 
     private static String parallel(Recording recording) {
         List<List<String>> rows = new ArrayList<>();
-        parallelRow(recording, rows, "PUT (parallel), the same keys", "put-parallel", "put");
-        parallelRow(recording, rows, "PUT (parallel), keys of its own each", "put-disjoint", "put");
+        parallelRow(recording, rows, "PUT (parallel), shared keys", "put-parallel", "put");
+        parallelRow(recording, rows, "PUT (parallel), separate keys per worker", "put-disjoint", "put");
         parallelRow(recording, rows, "GET (parallel)", "get-parallel", "get");
         return """
                 ### Parallel Operations
@@ -114,9 +114,9 @@ final class BenchmarkSections {
         for (int bytes : profile.valueBytes()) {
             rows.add(curveRow(recording, bytes(bytes), PUT_AND_GET, "-bytes-" + bytes));
         }
-        return "### Value Size Impact\n\nEight workers on four connections, random values, sixteen keys each. The server's limit of a request is 1.5 MiB.\n\n"
+        return "### Value Size Impact\n\nEight workers on four connections, with random values. Each writer has 16 keys; the readers share 16. The default request limit is 1.5 MiB.\n\n"
                 + Markdown.table(curveColumns("Value Size", PUT_AND_GET), rows)
-                + ResultSections.chart(recording, Charts.VALUE_SIZE, "throughput by size of value");
+                + ResultSections.chart(recording, Charts.VALUE_SIZE, "throughput by value size");
     }
 
     private static String clients(Recording recording, Profile profile) {
@@ -127,9 +127,9 @@ final class BenchmarkSections {
             rows.add(curveRow(recording, title, PUT_AND_GET, "-clients-" + clients));
             others.add(curveRow(recording, title, TXN_AND_LEASE, "-clients-" + clients));
         }
-        return "### Clients\n\nEach client has one operation in flight; a connection each, up to 50. Values of 256 bytes; puts of up to 100,000 keys, gets of 1,000.\n\n"
+        return "### Clients\n\nEach client has one operation in flight. The clients use up to 50 connections. Values have 256 bytes; puts use up to 100,000 keys, and gets 1,000.\n\n"
                 + Markdown.table(curveColumns("Clients", PUT_AND_GET), rows)
-                + "\nA transaction creates an absent key; a lease is granted, gets a key, and is revoked: three calls.\n\n"
+                + "\nTXN creates an absent key. LEASE makes three calls: grant, put and revoke.\n\n"
                 + Markdown.table(curveColumns("Clients", TXN_AND_LEASE), others)
                 + ResultSections.chart(recording, Charts.CLIENTS, "throughput by clients");
     }
@@ -142,8 +142,8 @@ final class BenchmarkSections {
             rows.add(curveRow(recording, title, PUT_AND_GET, "-three-" + clients));
             others.add(curveRow(recording, title, List.of("txn"), "-three-" + clients));
         }
-        return "### Three Members\n\nThe same on clusters of three, all members and the clients on this machine. Clients call the leader;"
-                + " gets are linearizable. The cluster that is not measured idles.\n\n"
+        return "### Three Members\n\nThe same loads on three-member clusters. All members and clients share this machine. Clients call the leader;"
+                + " gets are linearizable. The other cluster keeps running without load.\n\n"
                 + Markdown.table(curveColumns("Clients", PUT_AND_GET), rows)
                 + "\n"
                 + Markdown.table(curveColumns("Clients", List.of("txn")), others);

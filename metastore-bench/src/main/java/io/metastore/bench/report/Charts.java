@@ -99,8 +99,8 @@ final class Charts {
                 switch (name) {
                     case CLIENTS -> chart("Throughput by clients", "clients", "operations/s");
                     case OVER_TIME -> chart("P99 of PUT under sustained load", "seconds", "ms");
-                    case VALUE_SIZE -> chart("Throughput by size of value, 8 clients", "bytes", "operations/s");
-                    case WATCH -> chart("Events by watchers of one prefix", "watchers", "events/s");
+                    case VALUE_SIZE -> chart("Throughput by value size, 8 clients", "bytes", "operations/s");
+                    case WATCH -> chart("Event throughput by watchers on one prefix", "watchers", "events/s");
                     default -> throw new IllegalArgumentException("no chart " + name);
                 };
         // A logarithmic axis has labels only at powers of ten, so narrow ranges need a linear one.

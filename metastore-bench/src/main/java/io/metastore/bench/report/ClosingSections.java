@@ -38,7 +38,7 @@ final class ClosingSections {
                 metastore-bench/bin/metastore-bench report --from docs/performance-report/figures.json.gz
                 ```
 
-                **Row by row** (with `--endpoint`, and a `--key-prefix` of its own for each run):
+                **Row by row** (with `--endpoint`, and a new `--key-prefix` for each run that names none):
 
                 %s
                 **Benchmark Tests:**
@@ -70,27 +70,27 @@ final class ClosingSections {
 
                 1. **Hardware Sizing**
                    - %s
-                   - A write waits for an fsync: the disk of these figures is %s; on a slower one few clients get lower rates
-                   - Members of one cluster hold the same data: more members make it safer, not faster
-                   - **Recommended**: three members, each with a disk of its own
+                   - Every write waits for an fsync, so a slower disk lowers throughput, most of all with few clients. This run's disk: %s
+                   - Every member stores all data: more members add fault tolerance, not write throughput
+                   - **Recommended**: three members, each with its own disk
 
                 2. **Performance Tuning**
                    - Give clients several connections: one connection is served by one event loop
-                   - Send independent writes at the same time: they share one fsync
-                   - Compact (`--auto-compaction-retention`) as with etcd; only a defragmentation frees quota, and it does not block requests
-                   - Serializable reads skip the quorum check, where stale data is acceptable
+                   - Send independent writes concurrently, so that they can share one fsync
+                   - Compact (`--auto-compaction-retention`) as with etcd; defragmentation then frees quota, and does not block requests
+                   - Use serializable reads where stale data is acceptable: they skip the quorum check
 
                 3. **Monitoring**
-                   - Alert on P99 and on rates measured on your own hardware, not on those of this report
+                   - Base latency and throughput alerts on measurements from your own hardware
                    - Watch free disk space and resident memory
 
                 ### For Performance Optimization
 
-                The rows that are farthest behind are listed under *Areas for Optimization*. Beyond those:
+                *Areas for Optimization* lists the rows, if any, in which etcd did better. These costs follow from the design:
 
-                1. **Few clients**: time is spent in thread wake-ups and in fsync
-                2. **Large values**: the path of a value goes through the log and the engine, each of which copies it
-                3. **Keys beyond the caches**: a read is then a look-up in RocksDB (`docs/benchmarks.md`)
+                1. **Few clients**: each write pays for its own fsync and thread wake-ups
+                2. **Large values**: both the Raft log and the storage engine copy each value
+                3. **Keys beyond the caches**: reads go to RocksDB, and possibly to disk (`docs/benchmarks.md`)
 
                 ---
                 """.formatted(sizing(recording), recording.fact("disk"));
@@ -100,23 +100,24 @@ final class ClosingSections {
         Optional<Double> put = recording.median("put-clients-256", Recording.OURS, Figure.PER_SECOND);
         Optional<Double> cpu = recording.median("put-clients-256", Recording.OURS, Figure.SERVER_CPU_MICROS);
         return put.isPresent() && cpu.isPresent()
-                ? "256 clients put %s times per second here, for %s µs of server CPU each, with the client on the same cores"
+                ? "256 clients reached %s puts per second, at %s µs of server CPU each, with the client on the same cores"
                         .formatted(Numbers.text(put.get()), Numbers.text(cpu.get()))
-                : "Not measured in this run: puts of 256 clients";
+                : "Not measured in this run: puts from 256 clients";
     }
 
     static String limits() {
         return """
                 ## What These Figures Do Not Show
 
-                - **A network.** Client and server talk over loopback, share the machine's cores, and take them from each other.
+                - **A network.** Client and server use loopback and compete for the same cores.
                 - **A production cluster.** Most rows use one member; in the others, three share the cores of one machine.
+                - **A cold or lightly loaded member.** Except in the restart test, the servers are warmed up first. A new JVM is slower.
                 - **TLS, authentication, authorization**: off in all rows.
-                - **Much data.** Keys fit into memory; see the curves in `docs/benchmarks.md` for what growth does.
-                - **Long runs**, unless the profile is `full`: short windows hide compaction of the engine and slow leaks.
-                - **Your clients.** The load client is far cheaper than gRPC's; a real one takes more CPU, and dilutes a ratio, as the rows through jetcd show.
+                - **Large data sets.** The data fits in memory; `docs/benchmarks.md` measures larger stores.
+                - **Long runs**, unless the profile is `full`: short windows can hide RocksDB compactions and slow leaks.
+                - **Your clients.** A gRPC client library uses more CPU than the load client; see *Through jetcd*.
                 - **Your disk.** With few clients, throughput follows fsync latency, which is low on cached virtual disks.
-                - **Equal content.** In timed rows the faster server has stored more when the next round begins.
+                - **Equal data sizes.** In rows of fixed duration, the faster server holds more data when the next round begins.
                 - **The Go project on this machine.** Its figures come from another processor, disk and system.
 
                 ---
@@ -138,10 +139,10 @@ final class ClosingSections {
                 """
                 ## Conclusion
 
-                - Rows in which MetaStore did more operations per second than etcd: %s
+                - Rows in which MetaStore had a higher throughput than etcd: %s
                 - Rows in which its P99 was lower: %s
                 - Rows that failed on MetaStore: %d
-                %s- Against the published figures of MetaStore in Go: see the summary's last column
+                %s- Speedup over the published figures of axfor/MetaStore: see the summary's last column
 
                 Measure your own workload on your own hardware before you size a cluster.
 
@@ -178,7 +179,7 @@ final class ClosingSections {
         return """
                 ## Appendix A: Raw Test Logs
 
-                Every run of every row, with counts, percentiles, CPU, memory, disk and errors.
+                The counts, percentiles, resource usage and errors of every round.
 
                 **Location**: `performance-report/figures.json.gz`, under `rows`
 
@@ -186,7 +187,7 @@ final class ClosingSections {
 
                 ## Appendix B: Benchmark Data
 
-                JMH's own results, as it writes them.
+                JMH's JSON results, without the JVM's path and arguments.
 
                 **Location**: `performance-report/figures.json.gz`, under `jmh`%s
 
@@ -199,7 +200,7 @@ final class ClosingSections {
                 """.formatted(
                         recording.object("jmh").isPresent()
                                 ? ""
-                                : " (not there: " + MicroBenchmarks.missingReason(recording) + ")",
+                                : " (missing: " + MicroBenchmarks.missingReason(recording) + ")",
                         recording.fact("date"),
                         recording.version(),
                         (isComplete(recording) ? "complete" : "incomplete") + ", profile " + recording.profile());

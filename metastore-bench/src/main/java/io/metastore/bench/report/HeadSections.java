@@ -20,7 +20,7 @@ final class HeadSections {
                 **Date**: %s
                 **Version**: %s
                 **Test Duration**: %s
-                **Test Environment**: %s, single node with Raft consensus; client and server share the machine
+                **Test Environment**: %s
                 **Profile**: %s%s
 
                 ---
@@ -28,14 +28,11 @@ final class HeadSections {
                         recording.fact("date") + "  ",
                         recording.version() + "  ",
                         recording.fact("duration") + "  ",
-                        recording.fact("machine"),
+                        recording.fact("machine") + "; client and servers share the machine  ",
                         recording.profile(),
                         recording.profile().equals("quick")
-                                ? ": a first look of a few minutes with short windows; `metastore-bench report --full` measures properly"
-                                : "")
-                .replace(
-                        "consensus; client and server share the machine\n",
-                        "consensus; client and server share the machine  \n");
+                                ? ", with few rounds and short windows"
+                                : "");
     }
 
     static String summary(Recording recording) {
@@ -55,10 +52,12 @@ final class HeadSections {
         return """
                 ## Executive Summary
 
-                This report measures MetaStore, beside etcd if it was available:
+                This report measures warmed-up servers without TLS, mostly one member at saturation through a low-overhead client.
+                Its ratios do not apply to a cold or lightly loaded cluster, where etcd can be faster and use less CPU:
+                see the production results in `docs/benchmarks.md`. It covers:
                 - **Large-scale load testing** with 50 and 100 concurrent clients
                 - **Sustained load testing**, at full speed and at a fixed rate
-                - **Mixed workload testing** in three mixtures
+                - **Mixed workload testing** in three variants
                 - **Watch scalability** up to 10,000 concurrent watchers
                 - **Transaction throughput**, compaction and restart
                 - **Detailed micro-benchmarks** for all core operations
@@ -67,9 +66,9 @@ final class HeadSections {
                 **Key Finding**: %s
 
                 Both servers fsync every write before they acknowledge it. A figure is the median of its rounds, with the
-                minimum and maximum in brackets; a row with one round has no brackets. A ratio compares the two servers' runs of one round.
-                [Test Commands](#test-commands) lists each row's rounds and duration. The published figures of
-                the earlier MetaStore (Go, axfor/MetaStore) come from another machine and are for orientation only.
+                minimum and maximum in brackets; a row with one round has no brackets. A ratio is MetaStore's figure
+                divided by etcd's in the same round. *Test Commands* lists each row's rounds and command. The published figures
+                are those of the Go project axfor/MetaStore. They come from another machine and are for orientation only.
 
                 ---
                 """.formatted(
@@ -80,7 +79,7 @@ final class HeadSections {
                                         "etcd",
                                         "MetaStore / etcd",
                                         "best published (Go): memory / RocksDB",
-                                        "times the best published"),
+                                        "speedup over the best published"),
                                 rows),
                         keyFinding(recording));
     }
@@ -90,12 +89,12 @@ final class HeadSections {
                 .map(comparison -> comparison.ratio().median())
                 .toList();
         if (ratios.isEmpty()) {
-            return "MetaStore was measured alone: nothing here says how it compares.";
+            return "this run has no throughput comparison with etcd.";
         }
         Spread spread = Spread.of(ratios);
         return String.format(
                 Locale.ROOT,
-                "over %d rows MetaStore did between %s and %s times as many operations per second as etcd, with a median of %s times; it was ahead in %d of them.",
+                "across %d rows, MetaStore's throughput was %s to %s times etcd's, with a median of %s. It was higher in %d of them.",
                 ratios.size(),
                 Numbers.text(spread.min()),
                 Numbers.text(spread.max()),
@@ -110,17 +109,17 @@ final class HeadSections {
                 ### Hardware/Software
                 - **Machine**: %s
                 - **Disk**: %s
-                - **MetaStore**: %s; %s
+                - **MetaStore**: %s; `%s`
                 - **etcd**: %s
                 - **Storage Engine**: RocksDB with Raft consensus (an append-only log with group commit); the memory engine in the `memory-` rows
                 - **Test Mode**: on disk, every acknowledged write fsynced, in both servers
 
                 ### Configuration
-                - **Raft Configuration**: single-node cluster, a fresh data directory for the run
-                - **Command, MetaStore**: `%s`, etcd's flags for name, directories and URLs, `--quota-backend-bytes` of 16 GiB
-                - **Command, etcd**: `%s`, the same flags
-                - **Client**: one process beside the server, one event loop, its own HTTP/2, except in the jetcd rows; each command gives its connection count
-                - **Alternation**: the server that is not measured is stopped (SIGSTOP), so that its background work does not affect the other
+                - **Raft Configuration**: one member, except under *Three Members*; new data directories
+                - **Command, MetaStore**: `%s`, with flags for the name, data directory and URLs, a quota of 16 GiB, and GC logging
+                - **Command, etcd**: `%s`, with the same settings
+                - **Client**: a separate process with a minimal HTTP/2 client on one event loop, except in the jetcd rows; one connection unless the command sets `--conns`
+                - **Alternation**: the idle server is suspended (SIGSTOP), so that its background work does not affect the other; three-member clusters keep running
 
                 ---
                 """.formatted(
@@ -141,26 +140,26 @@ final class HeadSections {
 
                 1. **Load Testing**
                    - Workers in a closed loop: one operation in flight each
-                   - Measures throughput, latency (mean, P50, P99, P99.9) and errors; a wrong value read is an error
+                   - Measures throughput, latency (mean, P50, P99, P99.9) and errors; reading a wrong value counts as an error
 
                 2. **Sustained Load Testing**
-                   - The same for longer, with rate, latency and CPU recorded interval by interval
-                   - And at a fixed rate, where latency counts from when an operation was due (no coordinated omission)
+                   - Puts for a fixed time, with throughput, latency and CPU recorded per interval
+                   - Puts at a fixed rate, with latency counted from the scheduled start (no coordinated omission)
 
                 3. **Mixed Workload Testing**
-                   - 40%% PUT, 40%% GET, 10%% RANGE, 10%% DELETE, by workers (`exact`, `capped`) or drawn by each worker (`ratio`)
+                   - 40%% PUT, 40%% GET, 10%% RANGE, 10%% DELETE, as shares of the workers (`exact`, `capped`) or of the operations (`ratio`)
                    - Throughput is also reported per kind, because the fastest kind dominates the sum
 
                 4. **Scalability Testing**
-                   - Watchers of a key each and of one prefix; every event must arrive once and in order
+                   - Watchers on separate keys or on one shared prefix; every event must arrive once and in order
                    - Transactions, physical compaction, start and restart
 
                 5. **Micro-benchmarks**
-                   - One operation, repeated by one worker, from eight, and with values and clients of many sizes
-                   - The same client against both servers; bytes allocated by JMH on an embedded member
+                   - One kind of operation at a time, by concurrency and value size
+                   - The same client against both servers; JMH measures allocation on an embedded member
 
                 In each round of a row both servers run in turn, and the order reverses every round. Both are warmed up
-                at the start, and single operations run once without being counted.
+                at the start, and each `single` row begins with an unmeasured round.
                 %s%s%s
                 ---
                 """.formatted(repetition(recording), pieces(recording), variation(recording));
@@ -194,7 +193,7 @@ final class HeadSections {
         if (pieces == 0) {
             return "";
         }
-        return "The warm-up lasts %s s per member for MetaStore, and a quarter of one member's time for etcd, which has no JIT compiler.\n"
+        return "The warm-up lasts %s s per MetaStore member. An etcd cluster gets a quarter of that in total, because it has no JIT compiler.\n"
                         .formatted(recording.object(Recording.WARM_UP_SECONDS).orElse("unknown"))
                 + (pieces == 1
                         ? ""

@@ -23,14 +23,14 @@ record Headline(
             rate("w3-exact", "Mixed workload, exact, op/s", Published.W3),
             rate("w3-capped", "Mixed workload, capped, op/s", Published.W3),
             rate("w4-100", "100 watchers, events/s", "none: did not complete in 20 minutes"),
-            rate("w5", "Transactions, txn/s", "none; its gate was 150"),
+            rate("w5", "Transactions, txn/s", "none; its pass threshold was 150"),
             new Headline(
                     "w6",
                     "Compaction of the overwrites, ms",
                     Figure.line("compact", "mean_us").times(1e-3),
                     0,
                     54,
-                    "54, of 100 revisions (RocksDB)",
+                    "54, for 100 revisions (RocksDB)",
                     false),
             new Headline(
                     RestartRuns.ID,

@@ -19,8 +19,8 @@ final class JetcdSection {
                 ### 8. Through jetcd
 
                 **Test Parameters:**
-                - The same workloads through etcd's client library for Java: one client, shared by threads that block on their responses
-                - Calls through it take more CPU than the servers do for them, on the same cores: the ratios are smaller than above
+                - The workloads of sections 1 to 5 through etcd's Java client, shared by blocking threads; *Test Commands* gives the durations
+                - jetcd competes with the server for the same cores, so these rows also measure the client
 
                 **Results:**
 
@@ -33,7 +33,7 @@ final class JetcdSection {
         line("w1-jetcd", "Server CPU per pair, µs", Figure.SERVER_CPU_MICROS, "–");
         rate("w2-jetcd", "PUT/s, 20 threads", "w2");
         rate("w3-jetcd", "Mixed workload, capped, op/s, 30 threads", "w3-capped");
-        rate("w4-jetcd", "Events/s, 100 watchers, 1 thread that puts", "w4-100");
+        rate("w4-jetcd", "Events/s, 100 watchers, 1 writer thread", "w4-100");
         rate("w5-jetcd", "Transactions/s, 10 threads", "w5");
         return Markdown.table(
                 List.of("", "MetaStore", "etcd", "MetaStore / etcd", "best published (Go): memory / RocksDB"), lines);

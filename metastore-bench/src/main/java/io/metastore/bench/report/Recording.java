@@ -124,7 +124,7 @@ final class Recording {
 
     /** Returns the MetaStore version and the etcd version that it is compatible with. */
     String version() {
-        return "%s (like %s)".formatted(fact("release"), fact("metastore"));
+        return "%s (etcd API %s)".formatted(fact("release"), fact("metastore").replace("etcd Version: ", ""));
     }
 
     Optional<Object> object(String name) {

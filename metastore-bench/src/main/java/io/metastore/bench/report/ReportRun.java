@@ -49,11 +49,11 @@ record ReportRun(ReportOptions options, ServerLauncher launcher, Recording recor
             return false;
         }
         if (options.endpoint != null && !part.equals(ONE_MEMBER)) {
-            recording.skip(row, "the server was running before");
+            recording.skip(row, "external server");
             return false;
         }
         if (!options.chosen(part, row)) {
-            recording.skip(row, "not chosen for this run");
+            recording.skip(row, "not selected for this run");
             return false;
         }
         recording.reset(row);

@@ -43,7 +43,7 @@ final class ResultSections {
                         "Concurrent clients: 50, and 100 in the second table, on one connection",
                         String.format(
                                 Locale.ROOT,
-                                "Operations per client: %,d pairs of a PUT of a new key and a GET of it",
+                                "Operations per client: %,d pairs, each a PUT of a new key followed by a GET",
                                 pairs),
                         String.format(Locale.ROOT, "Total operations: %,d pairs", 50 * pairs),
                         "Operation mix: 50% PUT, 50% GET")
@@ -87,7 +87,7 @@ final class ResultSections {
         double first = Spread.of(rates.subList(0, third)).median();
         double last =
                 Spread.of(rates.subList(rates.size() - third, rates.size())).median();
-        return "%s: rate in the last third of a round against the first: %s"
+        return "%s: throughput in the last third of the final round, relative to its first third: %s"
                 .formatted(name(server), Numbers.text(first == 0 ? 0 : last / first));
     }
 
@@ -97,9 +97,10 @@ final class ResultSections {
                         parameters(
                                 duration(recording, "w3"),
                                 "Concurrent clients: 30 on one connection",
-                                "Workload distribution: 40% PUT, 40% GET, 10% RANGE, 10% DELETE operations",
+                                "Workload distribution: 40% PUT, 40% GET, 10% RANGE, 10% DELETE, as shares of the clients",
                                 "`exact`: as published, a range reads the whole prefix, which grows with every put: a faster server has more to read",
-                                "`capped`: keys are used again and a range reads at most 1,000; `ratio`: each client draws what it does next"))
+                                "`capped`: keys are reused, and a range reads at most 1,000 of them",
+                                "`ratio`: like `capped`, but each client picks every operation at random with these shares"))
                 .append("**Results:**\n");
         for (String mode : List.of("exact", "capped", "ratio")) {
             String row = "w3-" + mode;
@@ -121,40 +122,39 @@ final class ResultSections {
                 + analysis(
                         recording,
                         "w3-capped",
-                        "These ratios are for `capped`",
-                        "published there: about 96 % of the completed operations were GETs from a local map");
+                        "In the published result (Go), about 96 % of the operations were GETs from a local map");
     }
 
     private static String watch(Recording recording, Profile profile) {
         StringBuilder out = new StringBuilder(section("4. Watch Scalability Test"))
                 .append(parameters(
-                        "Number of watchers: %s, of a key each, and all of one prefix"
+                        "Number of watchers: %s; on separate keys or on one shared prefix"
                                 .formatted(String.join(
-                                        ", ",
-                                        profile.watchers().stream()
+                                " / ",
+                                profile.watchers().stream()
                                                 .map("%,d"::formatted)
                                                 .toList())),
-                        "Events per watcher: round robin, or each seen by all; one client puts, except in the last table",
+                        "Events per watcher: puts cycle through the keys, and a prefix watcher receives all of them; there is one writer, except in the last table",
                         "Total events: see the tables; all must arrive once and in order, or the row fails"))
                 .append("**Results:**\n");
         for (int watchers : profile.watchers()) {
             out.append(watchTable(
-                    recording, "w4-" + watchers, String.format(Locale.ROOT, "%,d watchers of a key each", watchers)));
+                    recording, "w4-" + watchers, String.format(Locale.ROOT, "%,d watchers on separate keys", watchers)));
             out.append(watchTable(
                     recording,
                     "w4-prefix-" + watchers,
-                    String.format(Locale.ROOT, "%,d watchers of one prefix", watchers)));
+                    String.format(Locale.ROOT, "%,d watchers on one prefix", watchers)));
         }
         return out
                 + watchTable(
                         recording,
                         ReportScenarios.BUSY_WATCH,
-                        "100 watchers of one prefix on a stream each, and 50 clients that put")
-                + chart(recording, Charts.WATCH, "events per second by watchers of one prefix")
+                        "100 watchers on one prefix, each with its own stream, and 50 writers")
+                + chart(recording, Charts.WATCH, "events per second by watchers on one prefix")
                 + analysis(
                         recording,
                         "w4-prefix-" + profile.watchers().get(profile.watchers().size() - 1),
-                        "published there: none, it did not complete within 20 minutes");
+                        "axfor/MetaStore published no result, because its test did not complete within 20 minutes");
     }
 
     private static String watchTable(Recording recording, String row, String title) {
@@ -165,7 +165,7 @@ final class ResultSections {
                         .line(
                                 "Event delivery rate, %",
                                 Figure.detail("events_delivered").times(100).per(Figure.detail("events_expected")))
-                        .line("Event throughput, /s", Figure.PER_SECOND, "none: did not end")
+                        .line("Event throughput, /s", Figure.PER_SECOND, "none: did not complete")
                         .line("Put to event P50, ms", Figure.P50_MICROS.times(1e-3))
                         .line("Put to event P99, ms", Figure.P99_MICROS.times(1e-3))
                         .line(
@@ -202,7 +202,7 @@ final class ResultSections {
                 + parameters(
                         String.format(
                                 Locale.ROOT,
-                                "%,d PUT, %,d overwriting PUT, a physical compaction, %,d GET",
+                                "%,d puts, %,d overwrites, a physical compaction and %,d gets",
                                 keys,
                                 keys,
                                 Math.max(500, keys / 10)),
@@ -212,24 +212,24 @@ final class ResultSections {
                                 Figure.line("compact", "mean_us").times(1e-3),
                                 Headline.publishedOf("w6"))
                         .line("Errors", Figure.ERRORS))
-                + analysis(recording, "w6");
+                + analysis(recording, "w6", "The throughput and P99 ratios of `w6` cover its first put phase, not the compaction");
     }
 
     private static String restart(Recording recording) {
         return section("7. Restart Test")
                 + parameters(String.format(
                         Locale.ROOT,
-                        "A fresh member, and the same member again with %,d keys of 256 bytes",
+                        "The first start of a member, and its restart after a clean shutdown with %,d keys of 256 bytes",
                         RestartRuns.KEYS))
                 + results(new MeasureTable(recording, RestartRuns.ID)
-                        .line("Fresh member to ready, s", Figure.detail("ready_s"), "0.8 / 1.2")
-                        .line("Fresh member to first put, s", Figure.detail("first_put_s"))
+                        .line("First start to ready, s", Figure.detail("ready_s"), "0.8 / 1.2")
+                        .line("First start to first put, s", Figure.detail("first_put_s"))
                         .line("Restart to ready, s", Figure.detail("restart_ready_s"))
                         .line(
                                 "Restart to first linearizable get, s",
                                 Figure.detail("restart_first_get_s"),
                                 Headline.publishedOf(RestartRuns.ID)))
-                + "**Analysis:**\n- JVM startup accounts for most of the difference\n";
+                + "**Analysis:**\n- Times count from the launch of the process, so MetaStore's include JVM startup\n";
     }
 
     private static String memoryEngine(Recording recording, Profile profile) {
@@ -289,11 +289,11 @@ final class ResultSections {
     private static String analysis(Recording recording, String row, String... more) {
         List<String> lines = new ArrayList<>();
         Optional<Spread> errors = recording.spread(row, Recording.OURS, Figure.ERRORS);
-        errors.ifPresent(e -> lines.add("Errors of MetaStore: %s at most in a round".formatted(Numbers.text(e.max()))));
+        errors.ifPresent(e -> lines.add("MetaStore errors in the worst round of `" + row + "`: " + Math.round(e.max())));
         recording
                 .ratio(row, Figure.PER_SECOND)
-                .ifPresent(r -> lines.add("Throughput against etcd: " + Numbers.text(r)));
-        recording.ratio(row, Figure.P99_MICROS).ifPresent(r -> lines.add("P99 against etcd: " + Numbers.text(r)));
+                .ifPresent(r -> lines.add("Throughput in `" + row + "`, MetaStore / etcd: " + Numbers.text(r)));
+        recording.ratio(row, Figure.P99_MICROS).ifPresent(r -> lines.add("P99 in `" + row + "`, MetaStore / etcd: " + Numbers.text(r)));
         for (String line : more) {
             if (!line.isEmpty()) {
                 lines.add(line);

@@ -104,7 +104,7 @@ class ReportCommandTest {
     void showsBothServersAndThePublishedResults() throws Exception {
         assertThat(fromRecorded())
                 .contains("| Large-scale load, PUT+GET pairs/s | 538 | 4,391 | 0.12 | 1,014.59 / 372.68 | 0.53 |")
-                .contains("| Throughput, txn/s | 3,343 (2,229..4,457) | 5,559 | 0.40 | none; its gate was 150 |")
+                .contains("| Throughput, txn/s | 3,343 (2,229..4,457) | 5,559 | 0.40 | none; its pass threshold was 150 |")
                 .contains("metastore-bench workload W5 --workers=10 --ops=10");
     }
 
@@ -167,7 +167,7 @@ class ReportCommandTest {
             assertThat(report).contains("(performance-report/" + chart + ".png)");
             assertThat(Files.readAllBytes(png)).startsWith(0x89, 'P', 'N', 'G').hasSizeLessThan(100_000);
         }
-        assertThat(report).contains("No chart of throughput by size of value: too few figures were recorded.");
+        assertThat(report).contains("No chart of throughput by value size: too few figures were recorded.");
         assertThat(Files.readString(dir.resolve("r.html")))
                 .contains("<h1>MetaStore Performance Test Report</h1>", "<table>", "src=\"data:image/png;base64,iVBOR")
                 .doesNotContain("src=\"performance-report");
@@ -197,7 +197,7 @@ class ReportCommandTest {
                 .contains("measured in 2 runs", "in an earlier attempt: 3 events were lost", "*Status*: incomplete")
                 .contains("| Failed operations | 0 | not measured: no etcd was given | – |")
                 .containsPattern("\\| LEASE \\| MetaStore \\| [0-9,.]+ \\|")
-                .contains("not measured: not chosen for this run", "not measured: the server was running before");
+                .contains("not measured: not selected for this run", "not measured: external server");
         assertThat(dir.resolve("work").toFile().list()).containsExactly("unfinished-report.json.gz");
 
         // The saved figures must reproduce the report.

@@ -35,8 +35,8 @@ public final class Main {
         StopSignals.install();
         log.info("starting MetaStore metastore-version={} etcd-version={}", Version.release(), Version.ETCD);
         // A process needs no orderly shutdown after a fatal error: exiting is faster and cannot hang on a disk.
-        FatalHandler halt = (what, cause) -> {
-            log.error(Fatal.MARKER, "fatal, this member stops: {}", what, cause);
+        FatalHandler halt = (description, cause) -> {
+            log.error(Fatal.MARKER, "fatal error, stopping this member: {}", description, cause);
             Runtime.getRuntime().halt(EXIT_FATAL);
         };
         MetaStoreServer server = MetaStoreServer.of(config, halt);

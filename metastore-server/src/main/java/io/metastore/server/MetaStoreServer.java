@@ -119,27 +119,27 @@ public final class MetaStoreServer implements AutoCloseable {
             throw new IllegalStateException("a server can be started only once");
         }
         if (closing.isDone()) {
-            throw new StartException("closed before the start");
+            throw new StartException("the server was closed before it started");
         }
         member = RunningMember.start(config, new HostHooks(reaction, this::removed, closing, faults, meters));
     }
 
     /** Handles a fatal error. The caller may hold locks that the shutdown needs, so the shutdown gets its own thread. */
-    void failed(String what, Throwable cause) {
+    void failed(String description, Throwable cause) {
         if (!failure.compareAndSet(null, cause)) {
-            LOG.warn("further error in a failed member: {}", what, cause);
+            LOG.warn("another error after the member failed: {}", description, cause);
             return;
         }
         // From here on the listeners reject all input, even if an orderly shutdown has already begun.
         closing.obtrudeException(cause);
-        LOG.error("member failed: {}", what, cause);
+        LOG.error("member failed: {}", description, cause);
         startThread("stop-failed", () -> {
             failureThread = Thread.currentThread();
             try {
                 closeMember();
             } finally {
                 terminated.completeExceptionally(cause);
-                onFatal.fatal(what, cause);
+                onFatal.fatal(description, cause);
             }
         });
     }
@@ -160,7 +160,7 @@ public final class MetaStoreServer implements AutoCloseable {
         startThread("stop-removed", () -> {
             try {
                 TimeUnit.SECONDS.sleep(1);
-            } catch (InterruptedException atOnce) {
+            } catch (InterruptedException interruption) {
                 Thread.currentThread().interrupt();
             }
             close();
@@ -279,7 +279,7 @@ public final class MetaStoreServer implements AutoCloseable {
     /** Configures an embedded member. By default it is a single-member cluster on free loopback ports. */
     public static final class Builder {
         private final Map<Flag, String> options = new EnumMap<>(Flag.class);
-        private FatalHandler onFatal = (what, cause) -> {};
+        private FatalHandler onFatal = (description, cause) -> {};
         private @Nullable MeterRegistry meters;
 
         private Builder() {

@@ -183,7 +183,7 @@ public final class MetaStoreExtension
 
     private RunningTestMember running() {
         if (member == null) {
-            throw new IllegalStateException("there is a member only while tests run");
+            throw new IllegalStateException("the member is available only while tests are running");
         }
         return member;
     }

@@ -98,7 +98,7 @@ final class Connection implements Route {
 
                     @Override
                     public void onError(Throwable failure) {
-                        health.complete(judge(CallException.from(failure), startNanos));
+                        health.complete(healthAfter(CallException.from(failure), startNanos));
                     }
 
                     @Override
@@ -113,7 +113,7 @@ final class Connection implements Route {
         return stalled ? new Health(State.DEGRADED, "requests time out") : Health.GOOD;
     }
 
-    private Health judge(CallException failure, long startNanos) {
+    private Health healthAfter(CallException failure, long startNanos) {
         String reason = String.valueOf(failure.getMessage());
         if (failure.status().getCode() == Status.Code.DEADLINE_EXCEEDED) {
             // On a busy connection the probe queues after other calls.

@@ -81,13 +81,13 @@ public final class FailoverRouter implements Router, AutoCloseable {
             return connection;
         }
         StringJoiner message = new StringJoiner("; ", "no member is reachable: ", "");
-        boolean hopeless = true;
+        boolean allMisconfigured = true;
         for (Endpoint endpoint : endpoints) {
             Health health = problems.getOrDefault(endpoint, new Health(State.UNREACHABLE, "connecting"));
             message.add(endpoint + ": " + health.reason());
-            hopeless &= health.state() == State.MISCONFIGURED;
+            allMisconfigured &= health.state() == State.MISCONFIGURED;
         }
-        throw CallException.unavailable(message.toString(), hopeless ? Stage.UNROUTABLE : Stage.NOT_SENT);
+        throw CallException.unavailable(message.toString(), allMisconfigured ? Stage.UNROUTABLE : Stage.NOT_SENT);
     }
 
     /** Whether any endpoint is unusable because of this client's settings, such as its certificate. */

@@ -109,7 +109,7 @@ final class UnaryCall<Q, R> {
             expired = true;
             attempt = inFlight;
         }
-        Status timeout = Status.DEADLINE_EXCEEDED.withDescription(invoker.timeoutMessage() + obstacle());
+        Status timeout = Status.DEADLINE_EXCEEDED.withDescription(invoker.timeoutMessage() + timeoutDetail());
         if (response.completeExceptionally(new CallException(timeout, attempt == null ? Stage.NOT_SENT : Stage.SENT))
                 && attempt != null) {
             attempt.route.onTimeout(attempt.sentNanos);
@@ -117,7 +117,7 @@ final class UnaryCall<Q, R> {
         }
     }
 
-    private String obstacle() {
+    private String timeoutDetail() {
         try {
             invoker.router().route();
         } catch (CallException unreachable) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallInput {
     /** Smaller messages need no reservation: the fixed amount of memory reserved for each open call covers them. */
-    private static final int LEAST_BYTES = 4 << 10;
+    private static final int MIN_RESERVED_BYTES = 4 << 10;
 
     /** A write is held as frames, as a message, as a log entry and in replication. */
     private static final int COPIES = 4;
@@ -72,7 +72,7 @@ final class CallInput {
 
     static boolean isSmallAndUncompressed(ByteBuf request) {
         int bytes = request.readableBytes();
-        return bytes > 0 && bytes < LEAST_BYTES && request.getByte(request.readerIndex()) == 0;
+        return bytes > 0 && bytes < MIN_RESERVED_BYTES && request.getByte(request.readerIndex()) == 0;
     }
 
     boolean isStreaming() {
@@ -135,7 +135,7 @@ final class CallInput {
             return;
         }
         long bytes = compressed ? missingBytes * MAX_DEFLATE_RATIO : missingBytes;
-        if (bytes < LEAST_BYTES || (isStreaming() && missingBytes < LEAST_BYTES)) {
+        if (bytes < MIN_RESERVED_BYTES || (isStreaming() && missingBytes < MIN_RESERVED_BYTES)) {
             return;
         }
         // A message over the limit is read only to be rejected with etcd's error.
@@ -201,7 +201,7 @@ final class CallInput {
         }
         boolean mayHaveRun = ended && heldBack == null;
         int unconsumed = connection.flowControl().unconsumedBytes(stream);
-        long bytes = unconsumed < LEAST_BYTES ? 0 : unconsumed;
+        long bytes = unconsumed < MIN_RESERVED_BYTES ? 0 : unconsumed;
         if (bytes < bufferedBytes) {
             shared.input.release(connection.address, bufferedBytes - bytes);
         } else if (bytes > bufferedBytes && !shared.input.tryAcquire(connection.address, bytes - bufferedBytes)) {

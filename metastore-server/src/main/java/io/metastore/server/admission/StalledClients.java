@@ -55,7 +55,7 @@ public final class StalledClients extends ChannelInboundHandlerAdapter {
         if (receivers && isSocketStalled(connection, timer)) {
             // Bytes that are queued for a socket cannot be withdrawn. The first context bypasses a graceful shutdown.
             LOG.warn(
-                    "closing a connection that does not read while memory is short remote={}",
+                    "closing a connection because memory is low and its client is not reading remote={}",
                     connection.remoteAddress());
             var unused = connection.pipeline().firstContext().close();
             return;

@@ -17,16 +17,16 @@ final class AuditLines implements AutoCloseable {
     private static final DateTimeFormatter UP_TO_SECOND =
             DateTimeFormatter.ofPattern("'{\"time\":\"'yyyy-MM-dd'T'HH:mm:ss.", Locale.ROOT);
     /** The end of a line, indexed by status code. */
-    private static final byte[][] ENDS = ends();
+    private static final byte[][] LINE_ENDINGS = ends();
 
     /** The write threshold: small enough that buffered lines are still in the CPU cache. */
-    private static final int TOGETHER_BYTES = 16 << 10;
+    private static final int WRITE_THRESHOLD_BYTES = 16 << 10;
 
     /** A constant divisor, unlike that of {@code TimeUnit}, so the JIT compiler can eliminate the division. */
     private static final long NANOS_PER_MICRO = 1_000;
 
     private final OutputStream file;
-    private final LineBuffer lines = new LineBuffer(4 * TOGETHER_BYTES);
+    private final LineBuffer lines = new LineBuffer(4 * WRITE_THRESHOLD_BYTES);
     private final LineBuffer time = new LineBuffer(64);
     private final LineBuffer caller = new LineBuffer(256);
     private final LineBuffer end = new LineBuffer(128);
@@ -82,7 +82,7 @@ final class AuditLines implements AutoCloseable {
         end.raw(",\"revision\":").number(revision);
         end.raw(",\"micros\":")
                 .number((endNanos - startNanos) / NANOS_PER_MICRO)
-                .raw(ENDS[code]);
+                .raw(LINE_ENDINGS[code]);
     }
 
     /** Adds the line of a call whose only audited request field is this key. */
@@ -149,23 +149,23 @@ final class AuditLines implements AutoCloseable {
     }
 
     /** Writes the buffered lines if there are enough of them. */
-    void handOnIfMany() throws IOException {
-        if (lines.size() >= TOGETHER_BYTES) {
-            handOn();
+    void writeIfFull() throws IOException {
+        if (lines.size() >= WRITE_THRESHOLD_BYTES) {
+            writeBuffered();
         }
     }
 
-    private void handOn() throws IOException {
+    private void writeBuffered() throws IOException {
         finishLine();
         file.write(lines.array(), 0, lines.size());
         lines.truncate(0);
-        lines.shrinkTo(4 * TOGETHER_BYTES);
+        lines.shrinkTo(4 * WRITE_THRESHOLD_BYTES);
     }
 
     /** Writes all buffered lines to the file. */
     void flush() throws IOException {
         if (lines.size() > 0) {
-            handOn();
+            writeBuffered();
         }
         file.flush();
     }

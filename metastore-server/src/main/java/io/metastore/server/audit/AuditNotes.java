@@ -74,20 +74,20 @@ final class AuditNotes {
         startNanos = record.startNanos;
         revision = record.revision;
         code = record.code;
-        int begun = notes.raw(OUTCOME).beginCounted();
-        notes.fixed64(startNanos).fixed64(revision).raw((char) code).endCounted(begun);
+        int startOffset = notes.raw(OUTCOME).beginCounted();
+        notes.fixed64(startNanos).fixed64(revision).raw((char) code).endCounted(startOffset);
     }
 
     private void noteCaller(AuditRecord record) {
         origin = record.origin;
         user = record.user;
         method = record.method;
-        int begun = notes.raw(CALLER).beginCounted();
-        notes.raw(record.origin.who(user)).raw(method).raw('"').endCounted(begun);
+        int startOffset = notes.raw(CALLER).beginCounted();
+        notes.raw(record.origin.callerFields(user)).raw(method).raw('"').endCounted(startOffset);
     }
 
     private void noteDetail(AuditRecord record) {
-        int begun = notes.raw(DETAIL).beginCounted();
+        int startOffset = notes.raw(DETAIL).beginCounted();
         if (record.event != null) {
             notes.raw(",\"event\":\"").raw(record.event).raw('"');
             if (record.event.equals("create") || record.event.equals("cancel")) {
@@ -105,7 +105,7 @@ final class AuditNotes {
         if (!record.reason.isEmpty()) {
             notes.raw(",\"reason\":").text(record.reason);
         }
-        notes.endCounted(begun);
+        notes.endCounted(startOffset);
     }
 
     /** Decodes the notes in a range of a buffer, and adds one line per call. */

@@ -29,7 +29,7 @@ final class AuditPage {
         return copies.array().length;
     }
 
-    boolean hasRoomFor(AuditNotes notes) {
+    boolean hasCapacityFor(AuditNotes notes) {
         return HEAD_BYTES + notes.bytes().size() <= capacity() - copies.size();
     }
 
@@ -40,8 +40,8 @@ final class AuditPage {
      * @param nanosAtZero the offset from {@link System#nanoTime} to epoch nanoseconds
      */
     void add(AuditNotes notes, long endNanos, long nanosAtZero) {
-        int begun = copies.fixed64(endNanos).fixed64(nanosAtZero).beginCounted();
-        copies.raw(notes.bytes()).endCounted(begun);
+        int startOffset = copies.fixed64(endNanos).fixed64(nanosAtZero).beginCounted();
+        copies.raw(notes.bytes()).endCounted(startOffset);
         count += notes.count();
     }
 
@@ -50,7 +50,7 @@ final class AuditPage {
         return count;
     }
 
-    /** Adds one line per call, and {@linkplain AuditLines#handOnIfMany writes} the lines in batches. */
+    /** Adds one line per call, and {@linkplain AuditLines#writeIfFull writes} the lines in batches. */
     void writeTo(AuditLines lines) throws IOException {
         int next = 0;
         while (next < copies.size()) {
@@ -58,7 +58,7 @@ final class AuditPage {
             int from = next + HEAD_BYTES;
             next = from + copies.countAt(next + 2 * Long.BYTES);
             AuditNotes.read(copies, from, next, lines);
-            lines.handOnIfMany();
+            lines.writeIfFull();
         }
     }
 

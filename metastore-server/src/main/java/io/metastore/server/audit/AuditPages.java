@@ -18,17 +18,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class AuditPages {
     /** A power of two. */
-    private static final int PLACES = 16;
+    private static final int SLOTS = 16;
     /**
      * The array stride between slots. No two slots share a cache line, or a pair of lines that is prefetched together.
      */
-    private static final int APART = 32;
+    private static final int SLOT_STRIDE = 32;
     /** Covers one polling interval at full load. Reusing a page saves zeroing a new one. */
     private static final int MAX_SPARE_PAGES = 64;
 
     private final long maxBytes;
-    private final Runnable halfTaken;
-    private final AtomicReferenceArray<@Nullable AuditPage> begun = new AtomicReferenceArray<>(PLACES * APART);
+    private final Runnable onHalfFull;
+    private final AtomicReferenceArray<@Nullable AuditPage> openPages = new AtomicReferenceArray<>(SLOTS * SLOT_STRIDE);
     private final Queue<AuditPage> full = new ConcurrentLinkedQueue<>();
     /** Most recently used first. */
     private final Deque<AuditPage> spare = new ConcurrentLinkedDeque<>();
@@ -39,18 +39,18 @@ final class AuditPages {
 
     /**
      * @param maxBytes the limit on all pages together; a single oversized page may exceed it
-     * @param halfTaken runs on the producer's thread when usage reaches half of the limit; must not block
+     * @param onHalfFull runs on the producer's thread when usage reaches half of the limit; must not block
      */
-    AuditPages(long maxBytes, Runnable halfTaken) {
+    AuditPages(long maxBytes, Runnable onHalfFull) {
         this.maxBytes = maxBytes;
-        this.halfTaken = halfTaken;
+        this.onHalfFull = onHalfFull;
     }
 
     /** Copies notes as {@link AuditPage#add} does. Returns false if the queue is full. */
     boolean add(AuditNotes notes, long endNanos, long nanosAtZero) {
-        int place = ((int) Thread.currentThread().getId() & (PLACES - 1)) * APART;
-        AuditPage page = begun.getAndSet(place, null);
-        if (page == null || !page.hasRoomFor(notes)) {
+        int slot = ((int) Thread.currentThread().getId() & (SLOTS - 1)) * SLOT_STRIDE;
+        AuditPage page = openPages.getAndSet(slot, null);
+        if (page == null || !page.hasCapacityFor(notes)) {
             if (page != null) {
                 full.add(page);
             }
@@ -60,7 +60,7 @@ final class AuditPages {
             }
         }
         page.add(notes, endNanos, nanosAtZero);
-        if (!begun.compareAndSet(place, null, page)) {
+        if (!openPages.compareAndSet(slot, null, page)) {
             full.add(page);
         }
         return true;
@@ -85,7 +85,7 @@ final class AuditPages {
             return false;
         }
         if (held >= maxBytes / 2 && held - more < maxBytes / 2) {
-            halfTaken.run();
+            onHalfFull.run();
         }
         return true;
     }
@@ -93,10 +93,10 @@ final class AuditPages {
     /** Passes the writer all pages that no producer is appending to. */
     void collect(Collection<AuditPage> pages) {
         // The page in a thread's slot is newer than the full pages that the thread has queued.
-        AuditPage[] last = new AuditPage[PLACES];
-        for (int i = 0; i < PLACES; i++) {
-            if (begun.get(i * APART) != null) {
-                last[i] = begun.getAndSet(i * APART, null);
+        AuditPage[] last = new AuditPage[SLOTS];
+        for (int i = 0; i < SLOTS; i++) {
+            if (openPages.get(i * SLOT_STRIDE) != null) {
+                last[i] = openPages.getAndSet(i * SLOT_STRIDE, null);
             }
         }
         for (AuditPage page = full.poll(); page != null; page = full.poll()) {

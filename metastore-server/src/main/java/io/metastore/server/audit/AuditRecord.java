@@ -55,10 +55,10 @@ public final class AuditRecord {
     /**
      * Creates a record, starting now and with the same client, for an event within this call.
      */
-    public AuditRecord part(String happening) {
+    public AuditRecord part(String eventName) {
         AuditRecord part = new AuditRecord(log, method, origin, log.now());
         part.user = user;
-        part.event = happening;
+        part.event = eventName;
         return part;
     }
 
@@ -66,8 +66,8 @@ public final class AuditRecord {
      * Sets the event of a streaming call: {@code open}, {@code create}, {@code cancel}, {@code
      * close}.
      */
-    public AuditRecord event(String happening) {
-        event = happening;
+    public AuditRecord event(String eventName) {
+        event = eventName;
         return this;
     }
 
@@ -96,9 +96,9 @@ public final class AuditRecord {
     /**
      * Sets the watch ID and, if the server cancelled the watch, the reason.
      */
-    public AuditRecord watch(long id, @Nullable String why) {
+    public AuditRecord watch(long id, @Nullable String cancelReason) {
         watchId = id;
-        reason = why == null ? "" : why;
+        reason = cancelReason == null ? "" : cancelReason;
         return this;
     }
 

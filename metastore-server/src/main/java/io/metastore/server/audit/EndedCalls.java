@@ -15,20 +15,20 @@ final class EndedCalls implements Runnable {
     /** Notes of this size are also queued early. It is a fraction of a page, so pages waste little space. */
     private static final int MAX_BYTES = AuditPage.BYTES / 8;
 
-    private final Executor endOfTurn;
+    private final Executor endOfIteration;
     private final ObjLongConsumer<AuditNotes> pages;
     private final AuditNotes ended = new AuditNotes(2 * MAX_BYTES);
     /** Whether the task for the end of this iteration is scheduled. */
-    private boolean inTurn;
+    private boolean flushScheduled;
 
     private long nanos;
 
     /**
-     * @param endOfTurn runs a task on the event loop at the end of its current iteration
+     * @param endOfIteration runs a task on the event loop at the end of its current iteration
      * @param pages copies the notes of calls that completed at the given {@link System#nanoTime}
      */
-    EndedCalls(Executor endOfTurn, ObjLongConsumer<AuditNotes> pages) {
-        this.endOfTurn = endOfTurn;
+    EndedCalls(Executor endOfIteration, ObjLongConsumer<AuditNotes> pages) {
+        this.endOfIteration = endOfIteration;
         this.pages = pages;
     }
 
@@ -37,7 +37,7 @@ final class EndedCalls implements Runnable {
      * queued. Reading the clock for each call would cost more.
      */
     long now() {
-        if (!inTurn) {
+        if (!flushScheduled) {
             beginTurn();
         }
         return nanos;
@@ -45,33 +45,33 @@ final class EndedCalls implements Runnable {
 
     void add(AuditRecord record) {
         ended.add(record);
-        if (!inTurn) {
+        if (!flushScheduled) {
             beginTurn();
         }
-        if (ended.count() >= MAX_CALLS || ended.bytes().size() >= MAX_BYTES || !inTurn) {
-            handOn();
+        if (ended.count() >= MAX_CALLS || ended.bytes().size() >= MAX_BYTES || !flushScheduled) {
+            flush();
         }
     }
 
     /** Schedules the task for the end of the iteration, unless the event loop has shut down. */
     private void beginTurn() {
-        inTurn = true;
+        flushScheduled = true;
         nanos = System.nanoTime();
         try {
-            endOfTurn.execute(this);
-        } catch (RejectedExecutionException over) {
-            inTurn = false;
+            endOfIteration.execute(this);
+        } catch (RejectedExecutionException shuttingDown) {
+            flushScheduled = false;
         }
     }
 
     /** Queues any remaining notes at the end of the iteration. */
     @Override
     public void run() {
-        inTurn = false;
-        handOn();
+        flushScheduled = false;
+        flush();
     }
 
-    private void handOn() {
+    private void flush() {
         if (ended.count() > 0) {
             nanos = System.nanoTime();
             pages.accept(ended, nanos);

@@ -19,7 +19,7 @@ final class LineBuffer {
     /** The pairs 00 to 99. Numbers are written two digits at a time, because division dominates the cost. */
     private static final byte[] PAIRS = pairs();
     /** Multiplying a byte by this repeats it in all eight bytes of a long. */
-    private static final long EACH = 0x0101_0101_0101_0101L;
+    private static final long BYTE_BROADCAST = 0x0101_0101_0101_0101L;
 
     private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -135,8 +135,8 @@ final class LineBuffer {
         return size;
     }
 
-    void endCounted(int begun) {
-        INTS.set(bytes, begun - Integer.BYTES, size - begun);
+    void endCounted(int startOffset) {
+        INTS.set(bytes, startOffset - Integer.BYTES, size - startOffset);
     }
 
     private void put(int octet) {
@@ -252,11 +252,11 @@ final class LineBuffer {
      * that it names. Only such a byte carries into the next.
      */
     private static boolean isPlain(long eight) {
-        long control = eight - ' ' * EACH;
-        long deleteAndAbove = eight | (eight + EACH);
-        long quote = (eight ^ ('"' * EACH)) - EACH;
-        long backslash = (eight ^ ('\\' * EACH)) - EACH;
-        return ((control | deleteAndAbove | quote | backslash) & (EACH << 7)) == 0;
+        long control = eight - ' ' * BYTE_BROADCAST;
+        long deleteAndAbove = eight | (eight + BYTE_BROADCAST);
+        long quote = (eight ^ ('"' * BYTE_BROADCAST)) - BYTE_BROADCAST;
+        long backslash = (eight ^ ('\\' * BYTE_BROADCAST)) - BYTE_BROADCAST;
+        return ((control | deleteAndAbove | quote | backslash) & (BYTE_BROADCAST << 7)) == 0;
     }
 
     private void escape(byte octet) {

@@ -120,7 +120,7 @@ public final class Origin {
     }
 
     /** Returns the line's fields from the user up to the method name, cached per user and connection. */
-    byte[] who(String user) {
+    byte[] callerFields(String user) {
         EncodedUser last = lastUser;
         if (last == null || !last.user.equals(user)) {
             last = new EncodedUser(user, json(user));

@@ -27,7 +27,7 @@ public final class Passwords {
     private final Executor hashing;
     private final SecureRandom random = new SecureRandom();
     // A dummy hash that matches no password. Rejecting an unknown user must take as long as rejecting a wrong password.
-    private final ByteString nobodys;
+    private final ByteString dummyHash;
 
     /**
      * @param hashing runs bcrypt, and rejects tasks that it could not finish before clients time
@@ -36,7 +36,7 @@ public final class Passwords {
     public Passwords(int cost, Executor hashing) {
         this.cost = cost;
         this.hashing = hashing;
-        this.nobodys = ByteString.copyFromUtf8(String.format(Locale.ROOT, "$2a$%02d$", cost) + "a".repeat(53));
+        this.dummyHash = ByteString.copyFromUtf8(String.format(Locale.ROOT, "$2a$%02d$", cost) + "a".repeat(53));
     }
 
     /**
@@ -60,7 +60,7 @@ public final class Passwords {
     /** The hash, in base64 as requests carry it. */
     public CompletableFuture<String> hash(String password) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-        return slowly(() -> {
+        return onHashingThread(() -> {
             byte[] hash = BCrypt.with(VERSION, random, LongPasswordStrategies.strict(VERSION))
                     .hash(cost, bytes);
             return Base64.getEncoder().encodeToString(hash);
@@ -76,7 +76,7 @@ public final class Passwords {
             return matchesNobody(password);
         }
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-        return slowly(() -> BCrypt.verifyer(VERSION, LongPasswordStrategies.truncate(VERSION))
+        return onHashingThread(() -> BCrypt.verifyer(VERSION, LongPasswordStrategies.truncate(VERSION))
                 .verify(bytes, hash.toByteArray())
                 .verified);
     }
@@ -86,10 +86,10 @@ public final class Passwords {
      * from a wrong password.
      */
     public CompletableFuture<Boolean> matchesNobody(String password) {
-        return matches(password, nobodys).thenApply(unused -> false);
+        return matches(password, dummyHash).thenApply(unused -> false);
     }
 
-    private <T> CompletableFuture<T> slowly(Supplier<T> work) {
+    private <T> CompletableFuture<T> onHashingThread(Supplier<T> work) {
         try {
             return CompletableFuture.supplyAsync(work, hashing);
         } catch (RejectedExecutionException full) {

@@ -142,12 +142,12 @@ public final class PemKeys {
                     case "EC" -> "SHA256withECDSA";
                     default -> certified.getAlgorithm();
                 });
-        byte[] anything = {1, 2, 3};
+        byte[] testMessage = {1, 2, 3};
         signature.initSign(key);
-        signature.update(anything);
+        signature.update(testMessage);
         byte[] signed = signature.sign();
         signature.initVerify(certified);
-        signature.update(anything);
+        signature.update(testMessage);
         if (!signature.verify(signed)) {
             throw new InvalidKeySpecException("private key does not match public key");
         }

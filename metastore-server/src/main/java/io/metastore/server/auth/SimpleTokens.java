@@ -33,12 +33,12 @@ public final class SimpleTokens implements Tokens, AuthListener {
 
     private static final class Login {
         private final String user;
-        private volatile long endsNanos;
+        private volatile long expiryNanos;
         private volatile Caller caller;
 
-        Login(String user, long endsNanos) {
+        Login(String user, long expiryNanos) {
             this.user = user;
-            this.endsNanos = endsNanos;
+            this.expiryNanos = expiryNanos;
             this.caller = new Caller(user, 0);
         }
 
@@ -68,11 +68,11 @@ public final class SimpleTokens implements Tokens, AuthListener {
             return null;
         }
         long now = nanoTime.getAsLong();
-        if (login.endsNanos - now < 0) {
+        if (login.expiryNanos - now < 0) {
             return null;
         }
-        if (now + ttlNanos - login.endsNanos > RESOLUTION_NANOS) {
-            login.endsNanos = now + ttlNanos;
+        if (now + ttlNanos - login.expiryNanos > RESOLUTION_NANOS) {
+            login.expiryNanos = now + ttlNanos;
         }
         return login.caller(auth.revision());
     }
@@ -84,7 +84,7 @@ public final class SimpleTokens implements Tokens, AuthListener {
         int dot = token.lastIndexOf('.');
         try {
             return dot < 0 ? 0 : Long.parseLong(token, dot + 1, token.length(), 10);
-        } catch (NumberFormatException noneOfOurs) {
+        } catch (NumberFormatException malformed) {
             return 0;
         }
     }
@@ -130,12 +130,12 @@ public final class SimpleTokens implements Tokens, AuthListener {
     private void evictIdlest() {
         long now = nanoTime.getAsLong();
         long[] remaining = logins.values().stream()
-                .mapToLong(login -> login.endsNanos - now)
+                .mapToLong(login -> login.expiryNanos - now)
                 .sorted()
                 .toArray();
         if (remaining.length > 0) {
             long cutoff = remaining[remaining.length / 8];
-            logins.values().removeIf(login -> login.endsNanos - now <= cutoff);
+            logins.values().removeIf(login -> login.expiryNanos - now <= cutoff);
             onEviction.run();
         }
     }
@@ -155,7 +155,7 @@ public final class SimpleTokens implements Tokens, AuthListener {
      */
     public void expire() {
         long now = nanoTime.getAsLong();
-        logins.values().removeIf(login -> login.endsNanos - now < 0);
+        logins.values().removeIf(login -> login.expiryNanos - now < 0);
     }
 
     int size() {

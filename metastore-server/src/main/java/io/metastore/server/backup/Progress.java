@@ -17,7 +17,7 @@ public final class Progress {
 
     private final @Nullable PrintStream terminal;
     private @Nullable Logger log;
-    private String what = "";
+    private String label = "";
     private long total;
     private long startedNanos;
     private long shownNanos;
@@ -44,7 +44,7 @@ public final class Progress {
     }
 
     public void begin(String name, long totalBytes) {
-        what = name;
+        label = name;
         total = totalBytes;
         startedNanos = System.nanoTime();
         shownNanos = startedNanos;
@@ -54,10 +54,10 @@ public final class Progress {
         long now = System.nanoTime();
         if (terminal != null && now - shownNanos >= STEP_NANOS) {
             shownNanos = now;
-            show(bar(bytes, total) + " " + line(what, Math.min(bytes, total), total, now - startedNanos), terminal);
+            show(bar(bytes, total) + " " + line(label, Math.min(bytes, total), total, now - startedNanos), terminal);
         } else if (log != null && now - shownNanos >= LOG_STEP_NANOS) {
             shownNanos = now;
-            log.info(line(what, Math.min(bytes, total), total, now - startedNanos));
+            log.info(line(label, Math.min(bytes, total), total, now - startedNanos));
         }
     }
 
@@ -74,14 +74,14 @@ public final class Progress {
         return "[" + "=".repeat(filled) + " ".repeat(BAR_WIDTH - filled) + "]";
     }
 
-    static String line(String what, long bytes, long total, long nanos) {
+    static String line(String label, long bytes, long total, long nanos) {
         double seconds = nanos / 1e9;
         double rate = bytes / Math.max(seconds, 1e-9);
         long left = rate > 0 ? Math.round((total - bytes) / rate) : 0;
         return String.format(
                 Locale.ROOT,
                 "%s: %s of %s, %s/s, %d s left",
-                what,
+                label,
                 Sizes.human(bytes),
                 Sizes.human(total),
                 Sizes.human((long) rate),

@@ -69,8 +69,8 @@ public final class SnapshotChecksum {
                 return Optional.of("expected sha256 %s, got %s".formatted(text(stored), text(found)));
             }
             return Optional.empty();
-        } catch (NoSuchAlgorithmException everyJreHasIt) {
-            throw new IllegalStateException(everyJreHasIt);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
         } finally {
             progress.end();
         }

@@ -106,9 +106,9 @@ public final class SnapshotCommand {
     private static SnapshotStatus statusOf(BoltFile database) throws IOException {
         try {
             return SnapshotStatus.of(database);
-        } catch (BoltException damaged) {
+        } catch (BoltException corrupt) {
             throw new IOException(
-                    "snapshot file integrity check failed. 1 errors found.\n" + damaged.getMessage(), damaged);
+                    "snapshot file integrity check failed. 1 errors found.\n" + corrupt.getMessage(), corrupt);
         }
     }
 

@@ -142,12 +142,12 @@ record BackgroundServices(
         ClusterVersionKeeper versions = new ClusterVersionKeeper(
                 state.members(), () -> raft.leadership().ready(), proposer::submit);
         threads.repeat(ClusterVersionKeeper.INTERVAL, versions::tick);
-        InboundPartitionDetector uncalled = new InboundPartitionDetector(
+        InboundPartitionDetector partitionDetector = new InboundPartitionDetector(
                 () -> raft.leadership().self() ? raft.members().voters() : Set.of(),
                 replica.peers()::isOneWay,
                 System::nanoTime,
                 () -> handover.beginHandOver().isPresent());
-        threads.repeat(InboundPartitionDetector.INTERVAL, uncalled::tick);
+        threads.repeat(InboundPartitionDetector.INTERVAL, partitionDetector::tick);
         disk.check();
         threads.repeat(Duration.ofSeconds(1), disk::check);
         threads.repeat(SPACE_ALARM_INTERVAL, space::follow);

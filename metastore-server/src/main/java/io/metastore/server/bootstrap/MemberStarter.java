@@ -107,12 +107,12 @@ final class MemberStarter {
     MemberStarter(ServerConfig config, HostHooks host, Closer closer) {
         this.config = config;
         this.memory = MemoryBudget.of(config);
-        this.fatal = (what, cause) -> {
+        this.fatal = (description, cause) -> {
             KvEngine opened = toAbandon.get();
             if (opened != null) {
                 opened.abandon();
             }
-            host.fatal().fatal(what, cause);
+            host.fatal().fatal(description, cause);
         };
         this.host = host;
         this.closing = host.closing();
@@ -325,7 +325,7 @@ final class MemberStarter {
             DataDirectory data, Replica replica, DataLossDetector dataLossDetector, AuthServices callers)
             throws StartException, IOException, ExecutionException, InterruptedException {
         RaftNode raft = replica.raft();
-        await(raft.awaitReady(), Awaited.LEADER, replica);
+        await(raft.awaitReady(), StartupCondition.LEADER, replica);
         if (!dataLossDetector.serves()) {
             throw Bootstrap.dataIsGone(replica.memberId());
         }
@@ -339,7 +339,7 @@ final class MemberStarter {
         if (!data.isNew()) {
             // The state on disk may lack acknowledged writes, such as revoked permissions.
             // A new member catches up by publishing its attributes, as etcd does at every start.
-            await(raft.reads().catchUp(), Awaited.COMMITTED_ENTRIES, replica);
+            await(raft.reads().catchUp(), StartupCondition.COMMITTED_ENTRIES, replica);
             LOG.debug("caught up appliedIndex={}", replica.state().appliedIndex());
         }
         data.noteServing();
@@ -358,7 +358,7 @@ final class MemberStarter {
     /** Opens the client listeners. Until now corruption and data loss fail the start; from now on they are fatal errors. */
     private RunningMember serve(ClientServerFactory.Prepared front, Storage storage, Cluster cluster, Replica replica)
             throws StartException, IOException, InterruptedException {
-        storage.engine().onDamage(damage -> fatal.fatal("the state is damaged", damage));
+        storage.engine().onDamage(corruption -> fatal.fatal("the state is damaged", corruption));
         RunningMember member = front.serve(closing::isCompletedExceptionally);
         List<URI> reachable = BoundPorts.in(config.advertiseClientUrls(), member.addresses());
         if (!reachable.equals(config.advertiseClientUrls())) {
@@ -417,27 +417,27 @@ final class MemberStarter {
     }
 
     /** Reads whether this member has served from this data directory. Must run before peers can connect. */
-    private DataLossDetector dataLossDetector(DataDirectory data, StateMachine state, boolean foundedAlone)
+    private DataLossDetector dataLossDetector(DataDirectory data, StateMachine state, boolean bootstrappedAlone)
             throws IOException {
         // A state without Raft files is not a new member: Raft rejects it, and the files may be put back.
         boolean begins = state.appliedIndex() == 0 && !RaftNode.hasTakenPart(data.raft());
-        if (begins && !foundedAlone) {
+        if (begins && !bootstrappedAlone) {
             data.noteNew();
         }
         return new DataLossDetector(
                 state.members(),
                 !data.isNew(),
-                foundedAlone,
+                bootstrappedAlone,
                 begins,
                 System::nanoTime,
-                () -> dataIsLost(data, begins && foundedAlone));
+                () -> onDataLoss(data, begins && bootstrappedAlone));
     }
 
     private RaftConfig raftConfig(DataDirectory data, Bootstrap bootstrap, PeerNetwork peers) {
         Identity identity = bootstrap.identity();
-        List<Long> founders = bootstrap.founders().stream().map(Member::id).toList();
+        List<Long> initialMemberIds = bootstrap.founders().stream().map(Member::id).toList();
         return RaftConfig.of(
-                        "cluster-" + Long.toHexString(identity.clusterId()), identity.memberId(), founders, data.raft())
+                        "cluster-" + Long.toHexString(identity.clusterId()), identity.memberId(), initialMemberIds, data.raft())
                 .withTimeouts(config.electionTimeout(), config.heartbeatInterval())
                 .withReadTimeout(config.requestTimeout())
                 .withSnapshotEvery(config.snapshotEntries(), RAFT_SNAPSHOT_BYTES)
@@ -487,9 +487,9 @@ final class MemberStarter {
         threads.repeat(MemberRemovalMonitor.INTERVAL, removalMonitor::tick);
     }
 
-    /** @param foundsAlone whether the next start would contact no peer, and so could not detect the loss again */
-    private void dataIsLost(DataDirectory data, boolean foundsAlone) {
-        if (foundsAlone) {
+    /** @param bootstrapsAlone whether the next start would contact no peer, and so could not detect the loss again */
+    private void onDataLoss(DataDirectory data, boolean bootstrapsAlone) {
+        if (bootstrapsAlone) {
             try {
                 data.noteLost();
             } catch (IOException failure) {
@@ -500,21 +500,21 @@ final class MemberStarter {
     }
 
     /** A start-up condition that depends on peers, with the likely reason for a long wait. */
-    private enum Awaited {
+    private enum StartupCondition {
         LEADER("a leader", "not enough members have started, or they cannot reach each other"),
         COMMITTED_ENTRIES("committed entries", "this member lags far behind the leader, or cannot reach a quorum");
 
-        final String what;
-        final String why;
+        final String description;
+        final String likelyCause;
 
-        Awaited(String what, String why) {
-            this.what = what;
-            this.why = why;
+        StartupCondition(String description, String likelyCause) {
+            this.description = description;
+            this.likelyCause = likelyCause;
         }
     }
 
     /** Waits without a timeout, until the condition holds or the member is closed, removed or found to have lost data. */
-    private void await(CompletableFuture<Void> done, Awaited awaited, Replica replica)
+    private void await(CompletableFuture<Void> done, StartupCondition awaited, Replica replica)
             throws ExecutionException, InterruptedException, StartException {
         CompletableFuture<?> ready = CompletableFuture.anyOf(done, removal, closing, dataLoss);
         while (true) {
@@ -524,7 +524,7 @@ final class MemberStarter {
                     throw new StartException("the member has been permanently removed from the cluster");
                 }
                 if (closing.isDone()) {
-                    throw new StartException("closed while waiting for " + awaited.what);
+                    throw new StartException("closed while waiting for " + awaited.description);
                 }
                 if (dataLoss.isDone()) {
                     throw Bootstrap.dataIsGone(replica.memberId());
@@ -536,7 +536,7 @@ final class MemberStarter {
                             "replaying the raft log applied-index={}",
                             replica.applier().appliedIndex());
                 } else {
-                    LOG.warn("waiting for {}: {}", awaited.what, awaited.why);
+                    LOG.warn("waiting for {}: {}", awaited.description, awaited.likelyCause);
                 }
             }
         }

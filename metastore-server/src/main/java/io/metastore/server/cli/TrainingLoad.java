@@ -87,7 +87,7 @@ final class TrainingLoad {
                 ByteString key = key(i % KEYS);
                 usual(i % 5 == 0 ? kv : kv.withDeadlineAfter(20, TimeUnit.SECONDS), key, i);
                 if (i % 25 == 0) {
-                    rarer(kv, key);
+                    sendRareRequests(kv, key);
                 }
                 succeeded++;
             } catch (StatusRuntimeException ignored) {
@@ -113,7 +113,7 @@ final class TrainingLoad {
         kv.range(get.setSerializable(round % 7 == 0).build());
     }
 
-    private void rarer(KVGrpc.KVBlockingStub kv, ByteString key) {
+    private void sendRareRequests(KVGrpc.KVBlockingStub kv, ByteString key) {
         kv.range(RangeRequest.newBuilder()
                 .setKey(key(0))
                 .setRangeEnd(key(9))

@@ -31,7 +31,7 @@ final class TrainingRun {
     /** The subcommand name. */
     static final String NAME = "train";
 
-    private static final int ROUNDS_ALONE = 600;
+    private static final int SINGLE_MEMBER_ROUNDS = 600;
     private static final int ROUNDS_PER_MEMBER = 500;
     private static final int ROUNDS_AFTER_RESTART = 20;
 
@@ -73,7 +73,7 @@ final class TrainingRun {
         List<Callable<MetaStoreServer>> cluster = cluster();
         load(cluster, ROUNDS_PER_MEMBER);
         load(cluster, ROUNDS_AFTER_RESTART);
-        load(List.of(this::startSingleMember), ROUNDS_ALONE);
+        load(List.of(this::startSingleMember), SINGLE_MEMBER_ROUNDS);
     }
 
     private void load(List<Callable<MetaStoreServer>> starts, int rounds)

@@ -41,7 +41,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * @throws StartException if the cluster does not know this member, or it has already run elsewhere
      */
     public static Bootstrap of(ServerConfig config, DataDirectory data, PeerDialer dialer) throws StartException {
-        InitialCluster cluster = told(config, data);
+        InitialCluster cluster = configuredCluster(config, data);
         if (data.isFounded()) {
             // The --initial-* flags matter only until the member list is committed. etcd also ignores them after that.
             Identity identity = Identity.read(data);
@@ -49,12 +49,12 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 throw dataIsGone(identity.memberId());
             }
             List<URI> mine = cluster.peerUrlsByName().getOrDefault(config.name(), List.of());
-            Bootstrap told = founding(cluster, mine);
-            if (identity.equals(told.identity)) {
-                return told;
+            Bootstrap configured = forNewCluster(cluster, mine);
+            if (identity.equals(configured.identity)) {
+                return configured;
             }
             if (data.hasLog()) {
-                return new Bootstrap(identity, soleFounder(identity, config), List.of());
+                return new Bootstrap(identity, soleInitialMember(identity, config), List.of());
             }
             // An earlier start with different flags failed before voting, for example on an address in use.
         }
@@ -64,7 +64,7 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                 found = joining(cluster, cluster.requireMember(config.name()), dialer);
             } else {
                 List<URI> mine = cluster.requireFounder(config.name(), config.advertisePeerUrls());
-                found = founding(cluster, mine);
+                found = forNewCluster(cluster, mine);
                 checkInitialPeers(found, others(cluster, mine), dialer);
             }
         } catch (ConfigException wrong) {
@@ -74,19 +74,19 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
     }
 
     /** The initial cluster from flags or DNS. A restarting member rarely needs either. */
-    private static InitialCluster told(ServerConfig config, DataDirectory data) throws StartException {
+    private static InitialCluster configuredCluster(ServerConfig config, DataDirectory data) throws StartException {
         boolean hasServed = data.isFounded() && data.hasLog() && !data.isNew();
         if (hasServed || !config.discovery().isAsked()) {
             return config.initialCluster();
         }
         try {
-            return ask(new DnsDiscovery(Resolver.SYSTEM), config);
+            return discover(new DnsDiscovery(Resolver.SYSTEM), config);
         } catch (ConfigException wrong) {
             throw new StartException("error setting up initial cluster: " + wrong.getMessage(), wrong);
         }
     }
 
-    private static InitialCluster ask(DnsDiscovery dns, ServerConfig config) throws ConfigException {
+    private static InitialCluster discover(DnsDiscovery dns, ServerConfig config) throws ConfigException {
         String token = config.initialCluster().token();
         return dns.find(config.discovery(), config.name(), config.advertisePeerUrls(), token);
     }
@@ -104,9 +104,9 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             return this;
         }
         try {
-            InitialCluster cluster = ask(dns, config);
-            Bootstrap told = founding(cluster, cluster.peerUrlsByName().getOrDefault(config.name(), List.of()));
-            return identity.equals(told.identity) ? told : this;
+            InitialCluster cluster = discover(dns, config);
+            Bootstrap configured = forNewCluster(cluster, cluster.peerUrlsByName().getOrDefault(config.name(), List.of()));
+            return identity.equals(configured.identity) ? configured : this;
         } catch (ConfigException unknown) {
             LOG.warn("peer addresses are unknown until peers connect reason={}", unknown.getMessage());
             return this;
@@ -140,13 +140,13 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
 
     /** The same identity as a single-member cluster. */
     public Bootstrap alone() {
-        List<Member> me = founders.stream()
+        List<Member> localMember = founders.stream()
                 .filter(member -> member.id() == identity.memberId())
                 .toList();
-        return new Bootstrap(identity, me, List.of());
+        return new Bootstrap(identity, localMember, List.of());
     }
 
-    private static Bootstrap founding(InitialCluster cluster, List<URI> ownUrls) {
+    private static Bootstrap forNewCluster(InitialCluster cluster, List<URI> ownUrls) {
         List<Member> founders = new ArrayList<>();
         cluster.peerUrlsByName().forEach((name, urls) -> {
             List<String> texts = texts(urls);
@@ -162,22 +162,22 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
      * This member, if the cluster ID shows that it was the only initial member. It may have been killed before logging
      * its configuration, and no peer can supply that.
      */
-    private static List<Member> soleFounder(Identity identity, ServerConfig config) {
+    private static List<Member> soleInitialMember(Identity identity, ServerConfig config) {
         long self = identity.memberId();
         return ClusterIds.ofCluster(List.of(self)) == identity.clusterId()
                 ? List.of(new Member(self, config.name(), texts(config.advertisePeerUrls()), List.of(), false))
                 : List.of();
     }
 
-    private static Bootstrap joining(InitialCluster told, List<URI> mine, PeerDialer dialer) throws StartException {
-        int expected = told.peerUrlsByName().size();
+    private static Bootstrap joining(InitialCluster configured, List<URI> mine, PeerDialer dialer) throws StartException {
+        int expected = configured.peerUrlsByName().size();
         MembersResponse cluster;
         try {
             cluster = PeerDiscovery.askUntil(
                             dialer,
-                            others(told, mine),
-                            answer -> answer.getMembersCount() == expected
-                                    && find(mine, answer)
+                            others(configured, mine),
+                            response -> response.getMembersCount() == expected
+                                    && find(mine, response)
                                             .filter(known -> !hasRun(known))
                                             .isPresent(),
                             JOIN_TIMEOUT)
@@ -186,11 +186,11 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
                                     + " the given URLs"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new StartException("interrupted while asking for the cluster's members", e);
+            throw new StartException("interrupted while fetching the cluster's member list", e);
         }
         List<Member> members =
                 cluster.getMembersList().stream().map(Member::fromProto).toList();
-        Member me = find(mine, cluster)
+        Member localMember = find(mine, cluster)
                 .orElseThrow(() -> new StartException(
                         "error validating peerURLs %s: the cluster's members are %s: add this member first"
                                 .formatted(mine, members)));
@@ -198,10 +198,10 @@ public record Bootstrap(Identity identity, List<Member> founders, List<Member> c
             throw new StartException("error validating peerURLs: member count is unequal: the cluster's members are %s"
                     .formatted(members));
         }
-        if (hasRun(me)) {
-            throw dataIsGone(me.id());
+        if (hasRun(localMember)) {
+            throw dataIsGone(localMember.id());
         }
-        return new Bootstrap(new Identity(cluster.getClusterId(), me.id()), List.of(), members);
+        return new Bootstrap(new Identity(cluster.getClusterId(), localMember.id()), List.of(), members);
     }
 
     private static Optional<Member> find(List<URI> peerUrls, MembersResponse cluster) {

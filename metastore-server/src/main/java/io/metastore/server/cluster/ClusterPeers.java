@@ -36,7 +36,7 @@ public final class ClusterPeers {
      * Accepted regardless of the local request size limit. Peers may have a higher one, as in a rolling change, and a
      * rejected entry would block replication.
      */
-    private static final long LEAST_MESSAGE_BYTES = 32L << 20;
+    private static final long MIN_MESSAGE_BYTES = 32L << 20;
 
     private ClusterPeers() {}
 
@@ -122,13 +122,13 @@ public final class ClusterPeers {
         try {
             blocking.execute(() -> file.update(union(members.members(), overrides), members.removed()));
         } catch (RejectedExecutionException busyOrClosing) {
-            LOG.debug("peer URLs are stored with the next change or start", busyOrClosing);
+            LOG.debug("postponed storing the peer URLs until the next change or restart", busyOrClosing);
         }
     }
 
     private static int maxMessageBytes(ServerConfig config) {
         long own = 2L * config.maxRequestBytes() + MESSAGE_OVERHEAD_BYTES;
-        return (int) Math.min(Integer.MAX_VALUE, Math.max(LEAST_MESSAGE_BYTES, own));
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_MESSAGE_BYTES, own));
     }
 
     private static void syncMembers(PeerNetwork network, MemberStore members, List<Member> alternatives) {

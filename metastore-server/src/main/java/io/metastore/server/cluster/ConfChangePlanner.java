@@ -54,8 +54,8 @@ final class ConfChangePlanner {
     }
 
     private static Set<Long> without(Set<Long> ids, long id) {
-        Set<Long> fewer = new HashSet<>(ids);
-        fewer.remove(id);
-        return fewer;
+        Set<Long> remaining = new HashSet<>(ids);
+        remaining.remove(id);
+        return remaining;
     }
 }

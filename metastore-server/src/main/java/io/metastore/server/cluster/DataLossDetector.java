@@ -22,7 +22,7 @@ public final class DataLossDetector {
     static final Duration YOUNG = Duration.ofMinutes(1);
 
     private final MemberStore members;
-    private final boolean begins;
+    private final boolean firstStart;
     private final LongSupplier nanoTime;
     private final long sinceNanos;
     private final Runnable onLoss;
@@ -39,21 +39,21 @@ public final class DataLossDetector {
      * Starts from the state of the data directory.
      *
      * @param served whether this member has served from this directory, or will serve without consulting peers
-     * @param foundedAlone whether it was the only initial member, so that it must know every peer that knows it
-     * @param begins whether the directory had no data before this start
+     * @param bootstrappedAlone whether it was the only initial member, so that it must know every peer that knows it
+     * @param firstStart whether the directory had no data before this start
      * @param onLoss called on data loss, possibly repeatedly; must not block for long
      */
     public DataLossDetector(
             MemberStore members,
             boolean served,
-            boolean foundedAlone,
-            boolean begins,
+            boolean bootstrappedAlone,
+            boolean firstStart,
             LongSupplier nanoTime,
             Runnable onLoss) {
         this.members = members;
         this.served = served;
-        this.alone = foundedAlone;
-        this.begins = begins;
+        this.alone = bootstrappedAlone;
+        this.firstStart = firstStart;
         this.nanoTime = nanoTime;
         this.sinceNanos = nanoTime.getAsLong();
         this.onLoss = onLoss;
@@ -80,8 +80,8 @@ public final class DataLossDetector {
                 && members.members().size() <= 1
                 && members.removed().isEmpty()
                 && members.find(reporter).isEmpty();
-        boolean young = begins && nanoTime.getAsLong() - sinceNanos < YOUNG.toNanos();
-        if (!served || (reportedByUnknownPeer && young)) {
+        boolean recentlyCreated = firstStart && nanoTime.getAsLong() - sinceNanos < YOUNG.toNanos();
+        if (!served || (reportedByUnknownPeer && recentlyCreated)) {
             lost = true;
             onLoss.run();
         }

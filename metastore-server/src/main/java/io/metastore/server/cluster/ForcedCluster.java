@@ -32,13 +32,13 @@ public final class ForcedCluster {
             throws StartException, RaftStartException {
         long self = raft.memberId();
         if (members.wasRemoved(self)) {
-            throw new StartException("cannot force a new cluster: this member was removed from its own");
+            throw new StartException("cannot force a new cluster: this member was removed from its previous cluster");
         }
         byte[] entry = CommandCodec.encode(self, 0, List.of(new Command.KeepOnlyMember(self)));
         SoleVoter.force(raft, machine, ByteBuffer.wrap(entry));
         LOG.warn(
-                "forced a new cluster of this member alone: another member that still runs must be stopped, and its data"
-                        + " removed member={}",
+                "forced a new single-member cluster; stop all other members of the previous cluster and remove"
+                        + " their data member={}",
                 Long.toHexString(self));
     }
 }

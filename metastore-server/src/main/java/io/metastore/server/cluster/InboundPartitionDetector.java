@@ -27,44 +27,44 @@ public final class InboundPartitionDetector {
 
     private static final Duration MAX_TIMEOUT = Duration.ofMinutes(1);
 
-    private final Supplier<Set<Long>> votersLed;
+    private final Supplier<Set<Long>> votersIfLeader;
     private final LongPredicate isOneWay;
     private final LongSupplier nanoTime;
-    private final BooleanSupplier handOver;
+    private final BooleanSupplier transferLeadership;
     private long timeoutNanos = INITIAL_TIMEOUT.toNanos();
-    private boolean uncalled;
+    private boolean partitionSuspected;
     private long sinceNanos;
 
     /**
      * Creates a detector that initially assumes no partition.
      *
-     * @param votersLed the voters while this member is the leader, otherwise empty
+     * @param votersIfLeader the voters while this member is the leader, otherwise empty
      * @param isOneWay whether a peer has an outbound but no inbound connection
-     * @param handOver starts a leadership transfer without waiting; false if Raft rejects it
+     * @param transferLeadership starts a leadership transfer without waiting; false if Raft rejects it
      */
     public InboundPartitionDetector(
-            Supplier<Set<Long>> votersLed, LongPredicate isOneWay, LongSupplier nanoTime, BooleanSupplier handOver) {
-        this.votersLed = votersLed;
+            Supplier<Set<Long>> votersIfLeader, LongPredicate isOneWay, LongSupplier nanoTime, BooleanSupplier transferLeadership) {
+        this.votersIfLeader = votersIfLeader;
         this.isOneWay = isOneWay;
         this.nanoTime = nanoTime;
-        this.handOver = handOver;
+        this.transferLeadership = transferLeadership;
     }
 
     /** Called periodically. */
     public void tick() {
         long now = nanoTime.getAsLong();
-        Set<Long> voters = votersLed.get();
+        Set<Long> voters = votersIfLeader.get();
         long silent = voters.stream().filter(isOneWay::test).count();
         if (silent <= voters.size() / 2) {
-            uncalled = false;
+            partitionSuspected = false;
             if (!voters.isEmpty()) {
                 timeoutNanos = INITIAL_TIMEOUT.toNanos();
             }
-        } else if (!uncalled) {
+        } else if (!partitionSuspected) {
             // Measure from this tick, not the previous one: the process may have been paused.
-            uncalled = true;
+            partitionSuspected = true;
             sinceNanos = now;
-        } else if (now - sinceNanos >= timeoutNanos && handOver.getAsBoolean()) {
+        } else if (now - sinceNanos >= timeoutNanos && transferLeadership.getAsBoolean()) {
             LOG.warn("other members cannot call this leader; transferring leadership members={}", silent);
             // Back off: if the followers cannot connect to any peer, leadership returns here, and each transfer stalls
             // writes.

@@ -92,8 +92,8 @@ public final class LeadershipTransfer {
             raft.transferLeadership(member);
             LOG.info("leadership transfer started to={}", Long.toHexString(member));
             return true;
-        } catch (RaftException.Refused notNow) {
-            LOG.debug("leadership not transferred", notNow);
+        } catch (RaftException.Refused refused) {
+            LOG.debug("leadership not transferred", refused);
             return false;
         }
     }

@@ -52,20 +52,20 @@ public final class MemberAttributesPublisher {
      *
      * @throws StartException if this member was removed, or stops first
      */
-    public void publish(Member me, List<Member> initialMembers) throws StartException, InterruptedException {
+    public void publish(Member localMember, List<Member> initialMembers) throws StartException, InterruptedException {
         if (members.members().isEmpty() && !initialMembers.isEmpty()) {
             agree(new Command.FoundCluster(initialMembers));
         }
-        Member published = members.find(me.id())
-                .map(known -> known.started(me.name(), me.clientUrls()))
-                .orElse(me);
+        Member published = members.find(localMember.id())
+                .map(known -> known.started(localMember.name(), localMember.clientUrls()))
+                .orElse(localMember);
         if (!members.members().contains(published)) {
             agree(new Command.PublishMember(published));
         }
         if (members.clusterVersion().isEmpty()) {
             agree(new Command.SetClusterVersion(Version.CLUSTER));
         }
-        LOG.info("published local member to cluster through raft member={}", Long.toHexString(me.id()));
+        LOG.info("published local member to cluster through raft member={}", Long.toHexString(localMember.id()));
     }
 
     private void agree(Command command) throws StartException, InterruptedException {

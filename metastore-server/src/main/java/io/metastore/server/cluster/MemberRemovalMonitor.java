@@ -26,7 +26,7 @@ public final class MemberRemovalMonitor {
     private final long self;
     private final Supplier<Set<Long>> removed;
     private final LongPredicate needed;
-    private final BooleanSupplier lastWithVote;
+    private final BooleanSupplier lastVoter;
     private final LongConsumer keep;
     private final LongConsumer cutOff;
     private final Runnable stop;
@@ -40,7 +40,7 @@ public final class MemberRemovalMonitor {
     /**
      * @param removed the IDs removed from the member list
      * @param needed whether Raft still needs a member
-     * @param lastWithVote whether other members remain but none is a voter yet
+     * @param lastVoter whether other members remain but none is a voter yet
      * @param keep keeps accepting a removed member's requests
      * @param cutOff disconnects a member in both directions
      * @param stop stops this member; may run repeatedly
@@ -49,14 +49,14 @@ public final class MemberRemovalMonitor {
             long self,
             Supplier<Set<Long>> removed,
             LongPredicate needed,
-            BooleanSupplier lastWithVote,
+            BooleanSupplier lastVoter,
             LongConsumer keep,
             LongConsumer cutOff,
             Runnable stop) {
         this.self = self;
         this.removed = removed;
         this.needed = needed;
-        this.lastWithVote = lastWithVote;
+        this.lastVoter = lastVoter;
         this.keep = keep;
         this.cutOff = cutOff;
         this.stop = stop;
@@ -74,7 +74,7 @@ public final class MemberRemovalMonitor {
     }
 
     private void followSelf() {
-        if (lastWithVote.getAsBoolean()) {
+        if (lastVoter.getAsBoolean()) {
             ticks = 0; // the next voter still needs this member to commit the removal
             if (ticksAsSoleVoter++ % TIMEOUT_TICKS == 0) {
                 LOG.warn("this member was removed but keeps running until another member has caught up and is a voter");

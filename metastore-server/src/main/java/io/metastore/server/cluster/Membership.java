@@ -99,17 +99,17 @@ public final class Membership {
 
     public CompletableFuture<Void> remove(long id) {
         EtcdError refusal = settings.strict() ? checks.refusalToRemove(id) : null;
-        if (refusal == null && isLastWithVote(id)) {
+        if (refusal == null && isLastVoter(id)) {
             refusal = EtcdError.MEMBER_NOT_ENOUGH_STARTED;
         }
         if (refusal != null) {
             return refused(refusal);
         }
-        return committed(new Command.RemoveMember(id)).thenCompose(done -> until(() -> hasParted(id)));
+        return committed(new Command.RemoveMember(id)).thenCompose(done -> until(() -> isRemovalComplete(id)));
     }
 
     /** A member learns of its own removal from peers. It stops shortly afterwards, which leaves time to respond. */
-    private boolean hasParted(long id) {
+    private boolean isRemovalComplete(long id) {
         return !raft.isNeeded(id) || (id == settings.self() && peers.isRemoved());
     }
 
@@ -117,7 +117,7 @@ public final class Membership {
      * Whether no remaining member has caught up. The member could then commit its removal alone, and the only copy of
      * some data would be lost.
      */
-    private boolean isLastWithVote(long id) {
+    private boolean isLastVoter(long id) {
         return members.members().size() > 1
                 && raft.members().voters().stream().allMatch(voter -> voter == id || members.wasRemoved(voter));
     }
@@ -146,7 +146,7 @@ public final class Membership {
         byte[] query = MemberQuery.newBuilder().setId(id).build().toByteArray();
         CompletableFuture<Void> promoted = new CompletableFuture<>();
         var unused = peers.call(leadership.leaderMemberId(), PROMOTE, query, settings.timeout())
-                .whenComplete((answer, failure) -> {
+                .whenComplete((response, failure) -> {
                     if (failure == null) {
                         raft.reads().pass(() -> promoted.complete(null), promoted::completeExceptionally);
                     } else {

@@ -44,7 +44,7 @@ public final class MembershipKeeper {
         LOG.info("changing raft members from={} to={}", now, next);
         inFlight = raft.changeMembers(next).handle((changed, failure) -> {
             if (failure != null) {
-                LOG.warn("raft members not changed to={} reason={}", next, String.valueOf(failure.getMessage()));
+                LOG.warn("failed to change raft members to={} reason={}", next, String.valueOf(failure.getMessage()));
             }
             return null;
         });

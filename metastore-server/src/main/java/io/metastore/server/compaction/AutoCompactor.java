@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AutoCompactor {
     private static final Logger LOG = LoggerFactory.getLogger(AutoCompactor.class);
-    private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
+    private static final Duration MAX_INTERVAL = Duration.ofHours(1);
     private static final Duration REVISION_INTERVAL = Duration.ofMinutes(5);
     private static final int RETRIES_PER_INTERVAL = 10;
 
@@ -58,7 +58,7 @@ public final class AutoCompactor {
     }
 
     private static Duration compactionInterval(AutoCompaction.Periodic periodic) {
-        return periodic.retention().compareTo(LONGEST_INTERVAL) < 0 ? periodic.retention() : LONGEST_INTERVAL;
+        return periodic.retention().compareTo(MAX_INTERVAL) < 0 ? periodic.retention() : MAX_INTERVAL;
     }
 
     public void tick() {

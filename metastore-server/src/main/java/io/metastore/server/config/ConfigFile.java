@@ -192,13 +192,13 @@ final class ConfigFile {
             return;
         }
         asText(key, kind.get(), value, listed(key))
-                .filter(text -> !text.isEmpty() || !isUnsetByEmptiness(key, kind.get()))
+                .filter(text -> !text.isEmpty() || !emptyMeansUnset(key, kind.get()))
                 .filter(text -> !text.equals("0") || !key.equals(Flag.SELF_SIGNED_CERT_VALIDITY.flagName()))
                 .ifPresent(text -> settings.set(key, text));
     }
 
     /** Templates render an unset value as an empty string. */
-    private static boolean isUnsetByEmptiness(String key, FlagKind kind) {
+    private static boolean emptyMeansUnset(String key, FlagKind kind) {
         return kind == FlagKind.URLS || kind == FlagKind.LIST || key.equals(Flag.INITIAL_CLUSTER_STATE.flagName());
     }
 

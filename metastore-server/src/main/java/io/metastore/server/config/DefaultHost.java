@@ -18,15 +18,15 @@ import java.util.Optional;
 final class DefaultHost {
     private static final String ALL_ADDRESSES = "0.0.0.0";
     /** Addresses reserved for documentation (RFC 5737, RFC 3849), so they match only the default route. */
-    private static final List<String> ELSEWHERE = List.of("198.51.100.1", "2001:db8::1");
+    private static final List<String> ROUTE_PROBE_ADDRESSES = List.of("198.51.100.1", "2001:db8::1");
 
     private DefaultHost() {}
 
     /** Substitutes the default host if the advertised URLs are the default and the first listen URL is 0.0.0.0. */
     static List<URI> advertised(Flag flag, List<URI> advertised, List<URI> listened) {
         Optional<HostPort> first = listened.stream().findFirst().flatMap(HostPort::of);
-        boolean told = !advertised.equals(List.of(URI.create(flag.defaultValue())));
-        if (told || first.isEmpty() || !first.get().host().equals(ALL_ADDRESSES)) {
+        boolean customized = !advertised.equals(List.of(URI.create(flag.defaultValue())));
+        if (customized || first.isEmpty() || !first.get().host().equals(ALL_ADDRESSES)) {
             return advertised;
         }
         return address()
@@ -37,7 +37,7 @@ final class DefaultHost {
 
     /** Returns empty without a default route. Connecting a UDP socket selects the route and sends nothing. */
     static Optional<String> address() {
-        for (String other : ELSEWHERE) {
+        for (String other : ROUTE_PROBE_ADDRESSES) {
             try (DatagramSocket socket = new DatagramSocket()) {
                 socket.connect(new InetSocketAddress(InetAddress.getAllByName(other)[0], 9));
                 InetAddress own = socket.getLocalAddress();
@@ -45,7 +45,7 @@ final class DefaultHost {
                     String text = own.getHostAddress();
                     return Optional.of(own instanceof Inet6Address ? "[" + text.replaceAll("%.*", "") + "]" : text);
                 }
-            } catch (IOException | UncheckedIOException noWay) {
+            } catch (IOException | UncheckedIOException noRoute) {
                 // No route for this address family.
             }
         }

@@ -62,7 +62,7 @@ final class DeprecatedFlags {
             "test.outputdir");
 
     /** Flags of removed etcd features, such as the v2 API, proxy and discovery. */
-    private static final Map<String, FlagKind> GONE = Map.ofEntries(
+    private static final Map<String, FlagKind> REMOVED_FLAGS = Map.ofEntries(
             Map.entry("enable-v2", FlagKind.BOOL),
             Map.entry("experimental-enable-v2v3", FlagKind.TEXT),
             Map.entry("proxy-failure-wait", FlagKind.UINT),
@@ -89,14 +89,14 @@ final class DeprecatedFlags {
     }
 
     static boolean isRemoved(String name) {
-        return LEGACY.contains(name) || GONE.containsKey(name);
+        return LEGACY.contains(name) || REMOVED_FLAGS.containsKey(name);
     }
 
     static Optional<Meaning> of(String name) {
         if (LEGACY.contains(name)) {
             return Optional.of(new Meaning.Ignored(FlagKind.BOOL));
         }
-        FlagKind gone = GONE.get(name);
+        FlagKind gone = REMOVED_FLAGS.get(name);
         if (gone != null) {
             return Optional.of(new Meaning.Ignored(gone));
         }

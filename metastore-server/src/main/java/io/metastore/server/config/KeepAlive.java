@@ -13,12 +13,12 @@ public record KeepAlive(Duration minTime, Duration interval, Duration timeout) {
     /** Shorter than etcd's two hours, so that a dead client's watches are released promptly. */
     private static final Duration DEFAULT_INTERVAL = Duration.ofSeconds(30);
     /** grpc-go's minimum (google.golang.org/grpc, internal.KeepaliveMinServerPingTime). */
-    private static final Duration LEAST_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
     static KeepAlive from(TypedOptions typed) {
         Duration interval = typed.duration(Flag.GRPC_KEEPALIVE_INTERVAL);
-        if (!interval.isZero() && interval.compareTo(LEAST_INTERVAL) < 0) {
-            interval = LEAST_INTERVAL;
+        if (!interval.isZero() && interval.compareTo(MIN_INTERVAL) < 0) {
+            interval = MIN_INTERVAL;
         }
         return new KeepAlive(
                 typed.duration(Flag.GRPC_KEEPALIVE_MIN_TIME),

@@ -47,7 +47,7 @@ public final class Options {
         this.warnings = new ArrayList<>(warnings);
         this.file = file;
         this.embedded = embedded;
-        warnOfWhatDoesNotCount();
+        warnAboutIgnoredOptions();
     }
 
     public static Options of(Map<Flag, String> values) {
@@ -80,7 +80,7 @@ public final class Options {
     /** Returns the flags that the environment set. */
     private static Set<Flag> addEnvironment(Settings settings, Map<String, String> environment) throws ConfigException {
         List<String> problems = new ArrayList<>();
-        EnumMap<Flag, String> asked = new EnumMap<>(settings.values());
+        EnumMap<Flag, String> fromCommandLine = new EnumMap<>(settings.values());
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String name = variable.getKey();
             String value = variable.getValue();
@@ -92,7 +92,7 @@ public final class Options {
                 continue;
             }
             Optional<Flag> flag = Flag.ofVariable(name);
-            if (flag.isPresent() && asked.containsKey(flag.get())) {
+            if (flag.isPresent() && fromCommandLine.containsKey(flag.get())) {
                 problems.add("conflicting environment variable %s is shadowed by corresponding command-line flag --%s"
                                 .formatted(name, flag.get().flagName())
                         + " (either unset environment variable or disable flag)");
@@ -123,7 +123,7 @@ public final class Options {
         }
         Set<Flag> added = EnumSet.noneOf(Flag.class);
         added.addAll(settings.values().keySet());
-        added.removeAll(asked.keySet());
+        added.removeAll(fromCommandLine.keySet());
         return added;
     }
 
@@ -135,7 +135,7 @@ public final class Options {
         return meaning instanceof DeprecatedFlags.Meaning.Renamed renamed && settings.isSet(renamed.flag());
     }
 
-    private void warnOfWhatDoesNotCount() {
+    private void warnAboutIgnoredOptions() {
         TlsOptions.list(this, Flag.CIPHER_SUITES).stream()
                 .filter(CipherSuites::isUnsupported)
                 .forEach(suite -> warnings.add("skipping unsupported TLS cipher suite " + suite));

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 public final class PrintedConfig {
     private static final String COMMENT = "# ";
     /** This flag accepts only one value and has no key in a configuration file. */
-    private static final Set<Flag> LEFT_OUT = Set.of(Flag.DISCOVERY_FALLBACK);
+    private static final Set<Flag> OMITTED = Set.of(Flag.DISCOVERY_FALLBACK);
 
     private final Options options;
     private final ServerConfig config;
@@ -54,7 +54,7 @@ public final class PrintedConfig {
     /** A flag that has no effect is shown only if it is set explicitly. */
     private boolean isShown(Flag flag) {
         return flag.group() != FlagGroup.START
-                && !LEFT_OUT.contains(flag)
+                && !OMITTED.contains(flag)
                 && (flag.effect().kind() == FlagEffect.Kind.SERVED || options.isSet(flag));
     }
 
@@ -70,14 +70,14 @@ public final class PrintedConfig {
 
     private void setting(String indent, String key, Flag flag, boolean isList) {
         boolean isSet = options.isSet(flag);
-        String value = isSet ? options.get(flag) : comesTo(flag);
+        String value = isSet ? options.get(flag) : effectiveDefault(flag);
         text.append(isSet ? "" : COMMENT).append(indent).append(key).append(": ");
         text.append(isList ? list(value) : written(flag.kind(), value));
         text.append(isSet ? "  # " + options.sourceOf(flag) : "").append('\n');
     }
 
     /** Returns the effective value of an unset flag, which can differ from its declared default. */
-    private String comesTo(Flag flag) {
+    private String effectiveDefault(Flag flag) {
         return switch (flag) {
             case DATA_DIR -> config.dataDir().toString();
             case INITIAL_CLUSTER ->

@@ -27,30 +27,30 @@ record TypedOptions(Options options, List<String> problems) {
         });
     }
 
-    /** Parses an integer from 0 to {@code most}; 0 selects the flag's default. */
-    long orDefault(Flag flag, long most) {
-        return orElse(flag, Long.parseLong(flag.defaultValue()), most);
+    /** Parses an integer from 0 to {@code max}; 0 selects the flag's default. */
+    long orDefault(Flag flag, long max) {
+        return orElse(flag, Long.parseLong(flag.defaultValue()), max);
     }
 
-    /** Parses an integer from 0 to {@code most}; 0 selects {@code instead}. */
-    long orElse(Flag flag, long instead, long most) {
-        long number = between(flag, 0, most);
-        return number == 0 ? instead : number;
+    /** Parses an integer from 0 to {@code max}; 0 selects {@code fallback}. */
+    long orElse(Flag flag, long fallback, long max) {
+        long number = between(flag, 0, max);
+        return number == 0 ? fallback : number;
     }
 
     /** Parses an integer within inclusive bounds. */
-    long between(Flag flag, long least, long most) {
+    long between(Flag flag, long min, long max) {
         String text = options.get(flag);
         try {
             long number = Long.parseLong(text);
-            if (number >= least && number <= most) {
+            if (number >= min && number <= max) {
                 return number;
             }
             problems.add(String.format(
-                    Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, least, most));
+                    Locale.ROOT, "--%s: %d is not between %d and %d", flag.flagName(), number, min, max));
         } catch (NumberFormatException notANumber) {
             problems.add("--%s: not an integer: %s".formatted(flag.flagName(), text));
         }
-        return Math.max(least, 1);
+        return Math.max(min, 1);
     }
 }

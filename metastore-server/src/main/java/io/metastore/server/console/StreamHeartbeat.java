@@ -36,12 +36,12 @@ final class StreamHeartbeat extends ChannelDuplexHandler {
                 && message instanceof HttpResponse
                 && context.channel().isActive()) {
             timer = context.executor()
-                    .scheduleWithFixedDelay(() -> beat(context), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
+                    .scheduleWithFixedDelay(() -> sendHeartbeat(context), INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
         }
         context.write(message, promise);
     }
 
-    private static void beat(ChannelHandlerContext context) {
+    private static void sendHeartbeat(ChannelHandlerContext context) {
         if (context.channel().isWritable()) {
             context.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[] {'\n'})));
         }

@@ -69,12 +69,12 @@ public final class CorruptionMonitor {
         }
     }
 
-    private CompletableFuture<?> ifLeader(String what, Supplier<CompletableFuture<Void>> comparison) {
+    private CompletableFuture<?> ifLeader(String checkName, Supplier<CompletableFuture<Void>> comparison) {
         if (!raft.leadership().self() || others().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         return comparison.get().exceptionally(failure -> {
-            LOG.warn("corruption check did not complete what={} reason={}", what, String.valueOf(failure.getMessage()));
+            LOG.warn("corruption check did not complete what={} reason={}", checkName, String.valueOf(failure.getMessage()));
             return null;
         });
     }
@@ -97,7 +97,7 @@ public final class CorruptionMonitor {
                                     before.hashRevision(),
                                     verdict.complete(),
                                     verdict.accused().size());
-                            accuse(verdict, before, peerHashes);
+                            reportCorruption(verdict, before, peerHashes);
                         })));
     }
 
@@ -113,36 +113,36 @@ public final class CorruptionMonitor {
         if (!newestFirst.hasNext()) {
             return CompletableFuture.completedFuture(null);
         }
-        KvHash mine = newestFirst.next();
-        if (mine.hashRevision() <= lastChecked.get()) {
+        KvHash localHash = newestFirst.next();
+        if (localHash.hashRevision() <= lastChecked.get()) {
             return CompletableFuture.completedFuture(null);
         }
-        return hashes.of(others(), mine.hashRevision()).thenCompose(peerHashes -> {
-            Verdict verdict = Verdict.ofCompaction(self, mine, peerHashes);
+        return hashes.of(others(), localHash.hashRevision()).thenCompose(peerHashes -> {
+            Verdict verdict = Verdict.ofCompaction(self, localHash, peerHashes);
             LOG.info(
                     "finished compaction hash check revision={} complete={} accused={}",
-                    mine.hashRevision(),
+                    localHash.hashRevision(),
                     verdict.complete(),
                     verdict.accused().size());
             if (!verdict.complete()) {
                 return compactions(newestFirst);
             }
             if (verdict.accused().isEmpty()) {
-                lastChecked.accumulateAndGet(mine.hashRevision(), Math::max);
+                lastChecked.accumulateAndGet(localHash.hashRevision(), Math::max);
             } else {
-                accuse(verdict, mine, peerHashes);
+                reportCorruption(verdict, localHash, peerHashes);
             }
             return CompletableFuture.completedFuture(null);
         });
     }
 
-    private void accuse(Verdict verdict, KvHash mine, List<PeerHash> peerHashes) {
+    private void reportCorruption(Verdict verdict, KvHash localHash, List<PeerHash> peerHashes) {
         for (long member : verdict.accused()) {
             LOG.error(
                     "data of members differ accused={} reason=\"{}\" mine={} others={}",
                     Long.toHexString(member),
                     verdict.why(),
-                    mine,
+                    localHash,
                     peerHashes);
             if (!isActive(member)) {
                 var unused = submit.apply(new Command.Alarm(AlarmRequest.newBuilder()
@@ -151,7 +151,7 @@ public final class CorruptionMonitor {
                                 .setMemberID(member)
                                 .build()))
                         .exceptionally(failure -> {
-                            LOG.warn("alarm not raised type=CORRUPT reason={}", String.valueOf(failure.getMessage()));
+                            LOG.warn("failed to raise alarm type=CORRUPT reason={}", String.valueOf(failure.getMessage()));
                             return null;
                         });
             }

@@ -38,10 +38,10 @@ public final class InitialCheck {
         for (long other : others) {
             hashes.awaitConnection(other);
         }
-        KvHash mine = hashes.here(0).get();
+        KvHash localHash = hashes.here(0).get();
         boolean same = true;
-        for (PeerHash other : hashes.of(others, mine.hashRevision()).get()) {
-            same &= agrees(mine, other);
+        for (PeerHash other : hashes.of(others, localHash.hashRevision()).get()) {
+            same &= agrees(localHash, other);
         }
         if (!same) {
             throw new StartException(String.format(Locale.ROOT, "%x found data inconsistency with peers", self));
@@ -49,19 +49,19 @@ public final class InitialCheck {
         LOG.info("initial corruption checking passed; no corruption member={}", Long.toHexString(self));
     }
 
-    private static boolean agrees(KvHash mine, PeerHash other) {
+    private static boolean agrees(KvHash localHash, PeerHash other) {
         if (!(other instanceof PeerHash.Told reported)) {
-            LOG.warn("cannot fetch hash from remote peer mine={} peer={}", mine, other);
+            LOG.warn("cannot fetch hash from remote peer mine={} peer={}", localHash, other);
             return true;
         }
-        if (reported.hash() == mine.hash()) {
+        if (reported.hash() == localHash.hash()) {
             return true;
         }
-        if (reported.compactRevision() != mine.compactRevision()) {
-            LOG.warn("found different compact revision values from remote peer mine={} peer={}", mine, reported);
+        if (reported.compactRevision() != localHash.compactRevision()) {
+            LOG.warn("found different compact revision values from remote peer mine={} peer={}", localHash, reported);
             return true;
         }
-        LOG.warn("found different hash values from remote peer mine={} peer={}", mine, reported);
+        LOG.warn("found different hash values from remote peer mine={} peer={}", localHash, reported);
         return false;
     }
 }

@@ -41,7 +41,7 @@ public final class PeerHashes {
         this.peers = peers;
         this.admin = admin;
         this.timeout = timeout;
-        peers.handle(HASH_KV, (from, body, reply) -> answer(body, reply));
+        peers.handle(HASH_KV, (from, body, reply) -> handleRequest(body, reply));
     }
 
     /** Computes the local hash. Fails as {@link StateMachine#hashKv} does, or if the admin thread is overloaded. */
@@ -93,7 +93,7 @@ public final class PeerHashes {
                 String.valueOf(cause.getMessage()));
     }
 
-    private void answer(byte[] body, PeerTransport.Reply reply) {
+    private void handleRequest(byte[] body, PeerTransport.Reply reply) {
         long revision;
         try {
             revision = HashQuery.parseFrom(body).getRevision();

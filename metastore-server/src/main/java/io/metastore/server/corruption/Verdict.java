@@ -38,15 +38,15 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
                 all = false;
                 continue;
             }
-            Optional<String> wrong = wrongWith(reported, before, after);
-            if (wrong.isPresent()) {
-                return against(reported.member(), wrong.get());
+            Optional<String> mismatch = findMismatch(reported, before, after);
+            if (mismatch.isPresent()) {
+                return against(reported.member(), mismatch.get());
             }
         }
         return new Verdict(new TreeSet<>(), all, "");
     }
 
-    private static Optional<String> wrongWith(PeerHash.Told reported, KvHash before, KvHash after) {
+    private static Optional<String> findMismatch(PeerHash.Told reported, KvHash before, KvHash after) {
         if (reported.currentRevision() > after.hashRevision()) {
             return Optional.of("a follower's revision is later than the leader's");
         }
@@ -67,12 +67,12 @@ record Verdict(NavigableSet<Long> accused, boolean complete, String why) {
      * Compares the hashes of one compaction (etcd: corrupt.go, checkPeerHashes). Reports the members that differ from a
      * majority of all members, or the whole cluster if no hash has a majority.
      */
-    static Verdict ofCompaction(long self, KvHash mine, List<PeerHash> others) {
+    static Verdict ofCompaction(long self, KvHash localHash, List<PeerHash> others) {
         Map<Integer, NavigableSet<Long>> byHash = new TreeMap<>();
-        byHash.computeIfAbsent(mine.hash(), hash -> new TreeSet<>()).add(self);
+        byHash.computeIfAbsent(localHash.hash(), hash -> new TreeSet<>()).add(self);
         boolean all = true;
         for (PeerHash other : others) {
-            if (other instanceof PeerHash.Told reported && reported.compactRevision() == mine.compactRevision()) {
+            if (other instanceof PeerHash.Told reported && reported.compactRevision() == localHash.compactRevision()) {
                 byHash.computeIfAbsent(reported.hash(), hash -> new TreeSet<>()).add(reported.member());
             } else {
                 all = false;

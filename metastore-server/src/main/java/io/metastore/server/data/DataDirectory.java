@@ -59,8 +59,8 @@ public final class DataDirectory implements AutoCloseable {
     public static DataDirectory open(Path directory) throws StartException {
         requireDecoded(directory);
         Path member = directory.resolve("member");
-        boolean founded = Files.exists(member.resolve(IDENTITY));
-        if (!founded) {
+        boolean initialized = Files.exists(member.resolve(IDENTITY));
+        if (!initialized) {
             requireNoOtherData(directory, member);
         }
         requireNotEmptied(member.resolve("state"));
@@ -74,7 +74,7 @@ public final class DataDirectory implements AutoCloseable {
                 throw new StartException("data directory %s is in use by another process".formatted(directory));
             }
             try {
-                if (founded) {
+                if (initialized) {
                     EtcdGuard.install(member); // earlier versions wrote none
                 }
             } catch (IOException failure) {
@@ -195,13 +195,13 @@ public final class DataDirectory implements AutoCloseable {
                         .formatted(log, Files.readSymbolicLink(log)));
             }
             if (walDir.isPresent() && !isInside(walDir.get())) {
-                Path place = walDir.get().toAbsolutePath().normalize().resolve(Long.toHexString(memberId));
+                Path logDir = walDir.get().toAbsolutePath().normalize().resolve(Long.toHexString(memberId));
                 if (!Files.exists(log)) {
-                    linkLogTo(place);
-                } else if (!Files.isDirectory(place) || !Files.isSameFile(log, place)) {
+                    linkLogTo(logDir);
+                } else if (!Files.isDirectory(logDir) || !Files.isSameFile(log, logDir)) {
                     throw new StartException("--wal-dir cannot be changed: the raft log of this member is in %s"
                                     .formatted(log.toRealPath())
-                            + "; to move it, move that directory to %s, which must not exist yet,".formatted(place)
+                            + "; to move it, move that directory to %s, which must not exist yet,".formatted(logDir)
                             + " and put a link to it at %s".formatted(log));
                 }
             }
@@ -210,7 +210,7 @@ public final class DataDirectory implements AutoCloseable {
             }
         } catch (IOException failure) {
             throw new StartException(
-                    "cannot use the directory of the raft log: %s".formatted(reasonOf(failure)), failure);
+                    "cannot use the raft log directory: %s".formatted(reasonOf(failure)), failure);
         }
     }
 
@@ -228,29 +228,29 @@ public final class DataDirectory implements AutoCloseable {
                 .startsWith(directory.toAbsolutePath().normalize());
     }
 
-    private void linkLogTo(Path place) throws IOException, StartException {
-        requireDecoded(place);
-        if (!hasLog() && isInUse(place)) {
+    private void linkLogTo(Path logDir) throws IOException, StartException {
+        requireDecoded(logDir);
+        if (!hasLog() && isInUse(logDir)) {
             throw new StartException(
-                    "%s holds the raft log of a member whose data directory is missing:".formatted(place)
+                    "%s holds the raft log of a member whose data directory is missing:".formatted(logDir)
                             + " restore that directory, or delete the log if the member was removed permanently");
         }
-        make(place);
-        restrictToOwner(place);
-        make(raft());
+        createDurably(logDir);
+        restrictToOwner(logDir);
+        createDurably(raft());
         restrictToOwner(raft());
         // A relative link to a log inside the data directory survives moving or remounting that directory.
-        Path target = place.toRealPath();
-        boolean movesAlong = target.startsWith(raft().resolve("../..").toRealPath());
-        Files.createSymbolicLink(log(), movesAlong ? raft().toRealPath().relativize(target) : place);
+        Path target = logDir.toRealPath();
+        boolean insideDataDir = target.startsWith(raft().resolve("../..").toRealPath());
+        Files.createSymbolicLink(log(), insideDataDir ? raft().toRealPath().relativize(target) : logDir);
         force(raft());
     }
 
-    private static boolean isInUse(Path place) throws IOException {
-        if (!Files.isDirectory(place)) {
+    private static boolean isInUse(Path logDir) throws IOException {
+        if (!Files.isDirectory(logDir)) {
             return false;
         }
-        try (Stream<Path> files = Files.list(place)) {
+        try (Stream<Path> files = Files.list(logDir)) {
             return files.findAny().isPresent();
         }
     }
@@ -265,13 +265,13 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Durably creates the directory and any missing parents. */
-    private static void make(Path directory) throws IOException {
+    private static void createDurably(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
         }
         Path parent = directory.getParent();
         if (parent != null) {
-            make(parent);
+            createDurably(parent);
         }
         Files.createDirectory(directory);
         if (parent != null) {

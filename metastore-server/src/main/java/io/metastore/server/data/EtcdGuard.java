@@ -50,14 +50,14 @@ final class EtcdGuard {
 
     /** etcd ran here before the directory had a guard. Clients may have written to it, so its files are kept. */
     private static void moveEtcdDataAside(Path member) throws IOException {
-        Path aside = Files.createTempDirectory(member, "etcd-");
-        Path etcdMember = Files.createDirectory(aside.resolve("member"));
+        Path quarantineDir = Files.createTempDirectory(member, "etcd-");
+        Path etcdMember = Files.createDirectory(quarantineDir.resolve("member"));
         if (Files.exists(member.resolve(WAL))) {
             Files.move(member.resolve(WAL), etcdMember.resolve(WAL));
         }
         Files.move(member.resolve(SNAP), etcdMember.resolve(SNAP));
         DataDirectory.force(etcdMember);
-        DataDirectory.force(aside);
-        LOG.warn("etcd was started on this data directory; its data is not served and was moved aside dir={}", aside);
+        DataDirectory.force(quarantineDir);
+        LOG.warn("etcd was started on this data directory; its data is not served and was moved aside dir={}", quarantineDir);
     }
 }

@@ -59,8 +59,8 @@ public record Identity(long clusterId, long memberId) {
                 throw new StartException("identity file %s is damaged: truncated or checksum mismatch".formatted(file));
             }
             return identity;
-        } catch (IOException | IllegalArgumentException damaged) {
-            throw new StartException("identity file %s is damaged: %s".formatted(file, damaged.getMessage()), damaged);
+        } catch (IOException | IllegalArgumentException corrupt) {
+            throw new StartException("identity file %s is damaged: %s".formatted(file, corrupt.getMessage()), corrupt);
         }
     }
 

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class SpaceGuard {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGuard.class);
-    private static final long LEAST_FREE_BYTES = 512L << 20;
-    private static final int LEAST_FREE_PERCENT = 5;
+    private static final long MIN_FREE_BYTES = 512L << 20;
+    private static final int MIN_FREE_PERCENT = 5;
 
     private final List<Place> watched;
     private volatile boolean full;
@@ -42,8 +42,8 @@ public final class SpaceGuard {
         List<Place> places = new ArrayList<>();
         for (Path directory : directories) {
             long total = existing(directory).getTotalSpace();
-            long least = Math.max(LEAST_FREE_BYTES, total / 100 * LEAST_FREE_PERCENT);
-            places.add(new Place(directory, Math.min(least, total / 8)));
+            long minFree = Math.max(MIN_FREE_BYTES, total / 100 * MIN_FREE_PERCENT);
+            places.add(new Place(directory, Math.min(minFree, total / 8)));
         }
         return new SpaceGuard(places);
     }
@@ -76,7 +76,7 @@ public final class SpaceGuard {
         long total = existing(directory).getTotalSpace();
         for (Place place : watched) {
             File disk = existing(place.directory());
-            long reserved = place.leastFreeBytes() + Math.min(place.leastFreeBytes(), 2 * LEAST_FREE_BYTES);
+            long reserved = place.leastFreeBytes() + Math.min(place.leastFreeBytes(), 2 * MIN_FREE_BYTES);
             if (disk.getTotalSpace() == total
                     && Math.max(disk.getUsableSpace(), directory.toFile().getUsableSpace()) - bytes < reserved) {
                 return false;

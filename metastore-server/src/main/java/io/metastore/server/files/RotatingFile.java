@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * wait for that.
  */
 public final class RotatingFile extends OutputStream {
-    private static final DateTimeFormatter SET_ASIDE_AT =
+    private static final DateTimeFormatter ROTATION_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT);
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
     private static final String COMPRESSED = ".gz";
@@ -50,7 +50,7 @@ public final class RotatingFile extends OutputStream {
     private final boolean regular;
     private OutputStream out;
     private long bytes;
-    private @Nullable Thread tidying;
+    private @Nullable Thread cleanupThread;
 
     private RotatingFile(Path file, LogRotation rotation, InstantSource clock) throws IOException {
         this.file = file.toAbsolutePath();
@@ -122,9 +122,9 @@ public final class RotatingFile extends OutputStream {
         Set<PosixFilePermission> mode = OWNER_ONLY;
         if (Files.exists(file)) { // missing after a deletion or an incomplete rotation
             mode = modeOf(file);
-            Path aside = file.resolveSibling(nameAt(clock.instant()));
-            if (!Files.exists(aside)) {
-                Files.move(file, aside);
+            Path rotated = file.resolveSibling(nameAt(clock.instant()));
+            if (!Files.exists(rotated)) {
+                Files.move(file, rotated);
             }
         }
         // A second rotation in the same millisecond keeps appending to the current file.
@@ -132,15 +132,15 @@ public final class RotatingFile extends OutputStream {
         out.close();
         out = next;
         bytes = Files.size(file);
-        if (tidying == null || !tidying.isAlive()) {
-            tidying = new Thread(this::tidy, "log-files");
-            tidying.setDaemon(true);
-            tidying.start();
+        if (cleanupThread == null || !cleanupThread.isAlive()) {
+            cleanupThread = new Thread(this::compressAndPrune, "log-files");
+            cleanupThread.setDaemon(true);
+            cleanupThread.start();
         }
     }
 
     private String nameAt(Instant instant) {
-        return prefix() + SET_ASIDE_AT.format(instant.atZone(zone)) + extension();
+        return prefix() + ROTATION_TIME_FORMAT.format(instant.atZone(zone)) + extension();
     }
 
     private String prefix() {
@@ -155,20 +155,20 @@ public final class RotatingFile extends OutputStream {
     }
 
     /** A rotated file and the time of its rotation. */
-    private record Aside(Path path, Instant at) {}
+    private record RotatedFile(Path path, Instant at) {}
 
-    private void tidy() {
+    private void compressAndPrune() {
         try {
-            List<Aside> newestFirst = setAside();
+            List<RotatedFile> newestFirst = rotatedFiles();
             for (int i = 0; i < newestFirst.size(); i++) {
-                Aside aside = newestFirst.get(i);
+                RotatedFile rotated = newestFirst.get(i);
                 boolean tooMany = rotation.maxBackups() > 0 && i >= rotation.maxBackups();
                 boolean tooOld = rotation.maxAgeDays() > 0
-                        && aside.at().isBefore(clock.instant().minus(Duration.ofDays(rotation.maxAgeDays())));
+                        && rotated.at().isBefore(clock.instant().minus(Duration.ofDays(rotation.maxAgeDays())));
                 if (tooMany || tooOld) {
-                    Files.deleteIfExists(aside.path());
-                } else if (rotation.compress() && !aside.path().toString().endsWith(COMPRESSED)) {
-                    compress(aside.path());
+                    Files.deleteIfExists(rotated.path());
+                } else if (rotation.compress() && !rotated.path().toString().endsWith(COMPRESSED)) {
+                    compress(rotated.path());
                 }
             }
         } catch (IOException failure) {
@@ -177,8 +177,8 @@ public final class RotatingFile extends OutputStream {
         }
     }
 
-    private List<Aside> setAside() throws IOException {
-        List<Aside> found = new ArrayList<>();
+    private List<RotatedFile> rotatedFiles() throws IOException {
+        List<RotatedFile> found = new ArrayList<>();
         try (Stream<Path> files = Files.list(file.resolveSibling("."))) {
             for (Path path : files.toList()) {
                 String name = String.valueOf(path.getFileName());
@@ -188,18 +188,18 @@ public final class RotatingFile extends OutputStream {
                     Instant at = instantOf(plain.substring(
                             prefix().length(), plain.length() - extension().length()));
                     if (at != null) {
-                        found.add(new Aside(path, at));
+                        found.add(new RotatedFile(path, at));
                     }
                 }
             }
         }
-        found.sort(Comparator.comparing(Aside::at).reversed());
+        found.sort(Comparator.comparing(RotatedFile::at).reversed());
         return found;
     }
 
     private @Nullable Instant instantOf(String text) {
         try {
-            return LocalDateTime.parse(text, SET_ASIDE_AT).atZone(zone).toInstant();
+            return LocalDateTime.parse(text, ROTATION_TIME_FORMAT).atZone(zone).toInstant();
         } catch (DateTimeParseException anotherFile) {
             return null;
         }
@@ -217,7 +217,7 @@ public final class RotatingFile extends OutputStream {
 
     /** For tests: waits until the rotated files are compressed and pruned. */
     void awaitTidied() throws InterruptedException {
-        Thread thread = tidying;
+        Thread thread = cleanupThread;
         if (thread != null) {
             thread.join();
         }

@@ -9,7 +9,7 @@ import io.metastore.server.memory.MemoryUse;
  */
 final class BodyMemory {
     /** Smaller bodies are not counted. */
-    private static final int LEAST_BYTES = 16 << 10;
+    private static final int MIN_COUNTED_BYTES = 16 << 10;
 
     private final MemoryAccount.Share share;
 
@@ -33,6 +33,6 @@ final class BodyMemory {
     }
 
     private static long counted(int bytes) {
-        return bytes < LEAST_BYTES ? 0 : bytes;
+        return bytes < MIN_COUNTED_BYTES ? 0 : bytes;
     }
 }

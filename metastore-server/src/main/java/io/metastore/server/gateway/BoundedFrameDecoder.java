@@ -26,7 +26,7 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
             ReferenceCountUtil.release(message);
             return;
         }
-        giveBack(); // a completed frame is charged to its call
+        releaseMemory(); // a completed frame is charged to its call
         super.channelRead(context, message);
         // Charge the capacity: one byte of the next frame retains the whole buffer of a large frame.
         int held = internalBuffer().capacity();
@@ -40,10 +40,10 @@ final class BoundedFrameDecoder extends WebSocket13FrameDecoder {
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext context) {
-        giveBack();
+        releaseMemory();
     }
 
-    private void giveBack() {
+    private void releaseMemory() {
         memory.change(noted, 0);
         noted = 0;
     }

@@ -325,7 +325,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         try {
             json = sink.buffer(Math.max(sizeHint(unary.message()), (int) bytes));
             new MessageWriter(json, false).write(unary.message(), route.response());
-        } catch (OutOfMemoryError outsideOfTheHeap) {
+        } catch (OutOfMemoryError outOfDirectMemory) {
             json.release();
             parts.memory().give(bytes);
             fail(EtcdError.TOO_MANY_REQUESTS.status());

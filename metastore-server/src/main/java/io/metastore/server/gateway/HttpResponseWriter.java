@@ -28,7 +28,7 @@ final class HttpResponseWriter implements ResponseSink {
     private final HttpVersion version;
     private final boolean keepAlive;
     private final boolean trailers;
-    private boolean begun;
+    private boolean started;
     private boolean flushing;
 
     HttpResponseWriter(ChannelHandlerContext context, HttpRequest request) {
@@ -83,10 +83,10 @@ final class HttpResponseWriter implements ResponseSink {
     }
 
     private void begin(int httpStatus, boolean content, boolean fromService) {
-        if (begun) {
+        if (started) {
             return;
         }
-        begun = true;
+        started = true;
         HttpResponse response = new DefaultHttpResponse(version, status(httpStatus));
         response.headers().set("X-Accel-Buffering", "no"); // nginx would hold back events until its buffer is full
         if (content) {

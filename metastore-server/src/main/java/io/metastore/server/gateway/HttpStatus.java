@@ -51,12 +51,12 @@ public final class HttpStatus {
     }
 
     /** Writes the failure as an object. */
-    static void write(Status status, ByteBuf target, boolean inLine) {
+    static void write(Status status, ByteBuf target, boolean streamed) {
         ByteBufUtil.writeAscii(target, "{\"code\":" + status.getCode().value());
         String message = messageOf(status);
         if (!message.isEmpty()) {
             ByteBufUtil.writeAscii(target, ",\"message\":");
-            new MessageWriter(target, inLine).writeText(message);
+            new MessageWriter(target, streamed).writeText(message);
         }
         target.writeByte('}');
     }

@@ -95,8 +95,8 @@ final class JsonTokens {
     }
 
     /** Creates an error at a {@link #position}, in the format of Go's protobuf. */
-    JsonException failure(int position, String what) {
-        return new JsonException("proto: (line %s): %s".formatted(place(position), what));
+    JsonException failure(int position, String description) {
+        return new JsonException("proto: (line %s): %s".formatted(place(position), description));
     }
 
     /** Creates the error for an unexpected last token. */
@@ -104,8 +104,8 @@ final class JsonTokens {
         return syntax("unexpected token " + raw());
     }
 
-    private JsonException syntax(String what) {
-        return new JsonException("proto: syntax error (line %s): %s".formatted(place(tokenFrom), what));
+    private JsonException syntax(String description) {
+        return new JsonException("proto: syntax error (line %s): %s".formatted(place(tokenFrom), description));
     }
 
     private String place(int position) {

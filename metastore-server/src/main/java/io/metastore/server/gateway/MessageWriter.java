@@ -23,15 +23,15 @@ final class MessageWriter {
     private static final char PARAGRAPH_SEPARATOR = '\u2029';
 
     private final ByteBuf target;
-    private final boolean inLine;
+    private final boolean streamed;
 
     /**
-     * @param inLine whether the message is part of a streamed line, in which Go escapes characters that are unsafe in
+     * @param streamed whether the message is part of a streamed line, in which Go escapes characters that are unsafe in
      *     HTML or JavaScript
      */
-    MessageWriter(ByteBuf target, boolean inLine) {
+    MessageWriter(ByteBuf target, boolean streamed) {
         this.target = target;
-        this.inLine = inLine;
+        this.streamed = streamed;
     }
 
     void write(Message message, MessageShape shape) {
@@ -125,7 +125,7 @@ final class MessageWriter {
     private boolean isEscaped(char next) {
         return switch (next) {
             case '"', '\\' -> true;
-            case '<', '>', '&', LINE_SEPARATOR, PARAGRAPH_SEPARATOR -> inLine;
+            case '<', '>', '&', LINE_SEPARATOR, PARAGRAPH_SEPARATOR -> streamed;
             default -> next < ' ';
         };
     }

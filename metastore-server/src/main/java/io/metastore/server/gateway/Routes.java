@@ -73,7 +73,7 @@ final class Routes {
 
     /** Initializes the routes on first use. */
     private static final class Etcd {
-        private static final Routes ROUTES = make();
+        private static final Routes ROUTES = buildRoutes();
     }
 
     private final Map<String, Route> byPath;
@@ -88,7 +88,7 @@ final class Routes {
     }
 
     /** @throws IllegalStateException if an annotation uses a feature that the gateway does not support */
-    private static Routes make() {
+    private static Routes buildRoutes() {
         MessageShape.Shapes shapes = new MessageShape.Shapes();
         Map<String, Route> byPath = new HashMap<>();
         for (ServiceDescriptor service : SERVICES) {

@@ -80,7 +80,7 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
                 http.close();
                 return;
             }
-            while (!isOfWebSocket(pipeline.last())) {
+            while (!isWebSocketHandler(pipeline.last())) {
                 pipeline.removeLast();
             }
             pipeline.addLast(this);
@@ -108,17 +108,17 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
                 && upgrade.headers().contains(HttpHeaderNames.SEC_WEBSOCKET_KEY);
     }
 
-    private static boolean isOfWebSocket(ChannelHandler handler) {
+    private static boolean isWebSocketHandler(ChannelHandler handler) {
         return handler.getClass().getPackageName().startsWith("io.netty.handler.codec.http.websocketx");
     }
 
-    private void begin(ChannelHandlerContext mine, @Nullable Route route, CallHeaders headers) {
-        context = mine;
+    private void begin(ChannelHandlerContext ctx, @Nullable Route route, CallHeaders headers) {
+        context = ctx;
         if (route == null) {
             GatewayCall.refuse(Status.NOT_FOUND.withDescription("Not Found"), this, buffer(128));
             return;
         }
-        call = new GatewayCall(parts, route, headers, this, mine.executor());
+        call = new GatewayCall(parts, route, headers, this, ctx.executor());
         call.start();
     }
 
@@ -139,17 +139,17 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
     }
 
     @Override
-    public void channelRead(ChannelHandlerContext mine, Object message) {
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
         try {
             if (message instanceof PingWebSocketFrame ping) {
                 // Otherwise a client that does not read could queue unlimited pongs.
-                if (mine.channel().isWritable()) {
-                    mine.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
+                if (ctx.channel().isWritable()) {
+                    ctx.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
                 }
             } else if (message instanceof CloseWebSocketFrame close) {
                 gone();
                 // Echo the close frame. Without a response the client would treat the connection as broken.
-                mine.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
+                ctx.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
             } else if (call != null && isData(message)) {
                 frame(call, (WebSocketFrame) message);
             }
@@ -173,21 +173,21 @@ final class WebSocketCalls extends ChannelInboundHandlerAdapter implements Respo
     }
 
     @Override
-    public void channelWritabilityChanged(ChannelHandlerContext mine) {
+    public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (call != null) {
             call.writable();
         }
     }
 
     @Override
-    public void channelInactive(ChannelHandlerContext mine) {
+    public void channelInactive(ChannelHandlerContext ctx) {
         gone();
     }
 
     /** Usually a connection reset. The codec has already reported any invalid frame to the client. */
     @Override
-    public void exceptionCaught(ChannelHandlerContext mine, Throwable cause) {
-        mine.close();
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        ctx.close();
     }
 
     private void gone() {

@@ -49,7 +49,7 @@ final class UnknownMethods extends HandlerRegistry {
     public ServerMethodDefinition<?, ?> lookupMethod(String fullName, @Nullable String authority) {
         String service = MethodDescriptor.extractFullServiceName(fullName);
         String method = MethodDescriptor.extractBareMethodName(fullName);
-        String why = service != null && services.contains(service)
+        String reason = service != null && services.contains(service)
                 ? "unknown method %s for service %s".formatted(method, service)
                 : "unknown service " + service;
         MethodDescriptor<byte[], byte[]> descriptor = MethodDescriptor.<byte[], byte[]>newBuilder()
@@ -59,7 +59,7 @@ final class UnknownMethods extends HandlerRegistry {
                 .setResponseMarshaller(BYTES)
                 .build();
         return ServerMethodDefinition.create(descriptor, (call, headers) -> {
-            call.close(Status.UNIMPLEMENTED.withDescription(why), new Metadata());
+            call.close(Status.UNIMPLEMENTED.withDescription(reason), new Metadata());
             return new ServerCall.Listener<byte[]>() {};
         });
     }

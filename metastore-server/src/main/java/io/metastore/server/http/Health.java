@@ -102,43 +102,43 @@ public final class Health {
 
     /** Completes with the failure reason, or an empty string if the check passes. */
     CompletableFuture<String> check(Check check) {
-        CompletableFuture<String> answer = new CompletableFuture<>();
+        CompletableFuture<String> result = new CompletableFuture<>();
         switch (check) {
             case DATA_CORRUPTION ->
-                answer.complete(state.alarms().active(AlarmType.CORRUPT).isEmpty() ? "" : "alarm activated: CORRUPT");
-            case SERIALIZABLE_READ -> read(answer);
+                result.complete(state.alarms().active(AlarmType.CORRUPT).isEmpty() ? "" : "alarm activated: CORRUPT");
+            case SERIALIZABLE_READ -> read(result);
             case LINEARIZABLE_READ -> {
-                Consumer<Throwable> failed = failure -> answer.complete(textOf(failure));
+                Consumer<Throwable> failed = failure -> result.complete(textOf(failure));
                 if (Standby.isIncomplete(state)) {
-                    answer.complete(EtcdError.STANDBY_NOT_SEEDED.text());
+                    result.complete(EtcdError.STANDBY_NOT_SEEDED.text());
                 } else {
-                    gate.linearizable(() -> read(answer), failed);
+                    gate.linearizable(() -> read(result), failed);
                 }
             }
             case NON_LEARNER -> {
                 boolean learner = state.members().find(memberId).stream().anyMatch(member -> member.learner());
-                answer.complete(learner ? "not supported for learner" : "");
+                result.complete(learner ? "not supported for learner" : "");
             }
         }
-        return answer;
+        return result;
     }
 
     /** Reads off the event loop, because reads block while this member installs the leader's snapshot. */
-    private void read(CompletableFuture<String> answer) {
+    private void read(CompletableFuture<String> result) {
         try {
-            readers.execute(() -> readNothing(answer));
+            readers.execute(() -> readNothing(result));
         } catch (RejectedExecutionException tooMany) {
-            answer.complete(textOf(tooMany));
+            result.complete(textOf(tooMany));
         }
     }
 
-    private void readNothing(CompletableFuture<String> answer) {
+    private void readNothing(CompletableFuture<String> result) {
         try {
             KeyRange nothing = KeyRange.fromRequest(ByteString.EMPTY, ByteString.EMPTY);
             state.store().range(RangeQuery.of(nothing, 0));
-            answer.complete("");
+            result.complete("");
         } catch (RuntimeException failure) {
-            answer.complete(textOf(failure));
+            result.complete(textOf(failure));
         }
     }
 

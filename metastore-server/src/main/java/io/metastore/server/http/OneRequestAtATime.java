@@ -51,19 +51,19 @@ final class OneRequestAtATime extends ChannelDuplexHandler {
         }
         if (message instanceof LastHttpContent) {
             unanswered = false;
-            passOnSoon(context);
+            scheduleDispatch(context);
         }
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
-        passOnSoon(context);
+        scheduleDispatch(context);
         context.fireChannelWritabilityChanged();
     }
 
-    private void passOnSoon(ChannelHandlerContext context) {
+    private void scheduleDispatch(ChannelHandlerContext context) {
         if (!later.isEmpty() && !unanswered) {
-            context.executor().execute(() -> passOn(context));
+            context.executor().execute(() -> dispatchQueued(context));
         }
     }
 
@@ -71,7 +71,7 @@ final class OneRequestAtATime extends ChannelDuplexHandler {
         return response.status().codeClass() == HttpStatusClass.INFORMATIONAL;
     }
 
-    private void passOn(ChannelHandlerContext context) {
+    private void dispatchQueued(ChannelHandlerContext context) {
         while (!later.isEmpty() && !mustWait(context, later.element())) {
             pass(context, later.remove());
         }

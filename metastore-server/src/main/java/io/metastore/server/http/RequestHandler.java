@@ -131,9 +131,9 @@ final class RequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     private void report(
             ChannelHandlerContext context, boolean keepAlive, CompletableFuture<Reports.Answer> pendingReport) {
-        pendingReport.thenAccept(made -> {
+        pendingReport.thenAccept(result -> {
             FullHttpResponse response =
-                    text(HttpResponseStatus.valueOf(made.status()), made.contentType(), made.body());
+                    text(HttpResponseStatus.valueOf(result.status()), result.contentType(), result.body());
             context.executor().execute(() -> send(context, keepAlive, response));
         });
     }

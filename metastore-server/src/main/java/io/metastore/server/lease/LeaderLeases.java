@@ -30,14 +30,14 @@ public final class LeaderLeases implements LeaseAuthority {
     private static final String RENEW = "LeaseRenew";
     private static final String TIME_TO_LIVE = "LeaseTimeToLive";
 
-    private record Question(String method, long id, long deadlineNanos, CompletableFuture<LeaseTimes> answer) {}
+    private record LeaderRequest(String method, long id, long deadlineNanos, CompletableFuture<LeaseTimes> answer) {}
 
     private final LeaseKeeper keeper;
     private final RaftNode raft;
     private final PeerNetwork peers;
     private final Duration timeout;
     private final RetryTimer retries;
-    private final Queue<Question> waiting = new ConcurrentLinkedQueue<>();
+    private final Queue<LeaderRequest> waiting = new ConcurrentLinkedQueue<>();
 
     /**
      * @param timeout the request timeout
@@ -66,7 +66,7 @@ public final class LeaderLeases implements LeaseAuthority {
         if (raft.latestLeadership().self()) {
             return keeper.renew(id);
         }
-        return ask(RENEW, id).thenApply(LeaseTimes::getTtlSeconds);
+        return forwardToLeader(RENEW, id).thenApply(LeaseTimes::getTtlSeconds);
     }
 
     /** The attached keys are read on this member, which first has to apply everything that the leader had applied. */
@@ -75,7 +75,7 @@ public final class LeaderLeases implements LeaseAuthority {
         if (raft.leadership().self()) {
             return keeper.timeToLive(id);
         }
-        return ask(TIME_TO_LIVE, id).thenCompose(times -> {
+        return forwardToLeader(TIME_TO_LIVE, id).thenCompose(times -> {
             CompletableFuture<LeaseTime> applied = new CompletableFuture<>();
             raft.reads()
                     .pass(
@@ -91,7 +91,7 @@ public final class LeaderLeases implements LeaseAuthority {
      */
     private void retry() {
         for (int left = waiting.size(); left > 0; left--) {
-            Question next = waiting.poll();
+            LeaderRequest next = waiting.poll();
             if (next == null) {
                 return;
             }
@@ -100,20 +100,20 @@ public final class LeaderLeases implements LeaseAuthority {
                 // This member was elected meanwhile, and can serve the client's retry itself.
                 next.answer().completeExceptionally(EtcdError.LEADER_CHANGED.exception());
             } else {
-                ask(next);
+                forwardToLeader(next);
             }
         }
     }
 
-    private CompletableFuture<LeaseTimes> ask(String method, long id) {
+    private CompletableFuture<LeaseTimes> forwardToLeader(String method, long id) {
         CompletableFuture<LeaseTimes> answer = new CompletableFuture<>();
-        ask(new Question(method, id, System.nanoTime() + timeout.toNanos(), answer));
+        forwardToLeader(new LeaderRequest(method, id, System.nanoTime() + timeout.toNanos(), answer));
         return answer;
     }
 
-    private void ask(Question question) {
-        CompletableFuture<LeaseTimes> answer = question.answer();
-        Duration left = Duration.ofNanos(question.deadlineNanos() - System.nanoTime());
+    private void forwardToLeader(LeaderRequest request) {
+        CompletableFuture<LeaseTimes> answer = request.answer();
+        Duration left = Duration.ofNanos(request.deadlineNanos() - System.nanoTime());
         Leadership leadership = raft.latestLeadership();
         if (left.isNegative() || left.isZero()) {
             // etcd's errors for a leader that does not respond, and for no leader.
@@ -122,25 +122,25 @@ public final class LeaderLeases implements LeaseAuthority {
             return;
         }
         if (!leadership.hasLeader() || leadership.self()) {
-            retryLater(question);
+            retryLater(request);
             return;
         }
-        byte[] query = LeaseQuery.newBuilder().setId(question.id()).build().toByteArray();
-        var unused = peers.call(leadership.leaderMemberId(), question.method(), query, left)
+        byte[] query = LeaseQuery.newBuilder().setId(request.id()).build().toByteArray();
+        var unused = peers.call(leadership.leaderMemberId(), request.method(), query, left)
                 .whenComplete((body, failure) -> {
                     EtcdError known = failure == null ? null : errorOf(failure);
                     if (failure == null) {
                         complete(body, answer);
-                    } else if (known != null && !isOfLeadership(known)) {
+                    } else if (known != null && !isLeadershipError(known)) {
                         answer.completeExceptionally(known.exception());
                     } else {
-                        retryLater(question);
+                        retryLater(request);
                     }
                 });
     }
 
-    private void retryLater(Question question) {
-        waiting.add(question);
+    private void retryLater(LeaderRequest request) {
+        waiting.add(request);
         retries.arm();
     }
 
@@ -152,7 +152,7 @@ public final class LeaderLeases implements LeaseAuthority {
         }
     }
 
-    private static boolean isOfLeadership(EtcdError error) {
+    private static boolean isLeadershipError(EtcdError error) {
         return error == EtcdError.NO_LEADER
                 || error == EtcdError.NOT_PRIMARY_LESSOR
                 || error == EtcdError.LEADER_CHANGED;
@@ -163,7 +163,7 @@ public final class LeaderLeases implements LeaseAuthority {
     }
 
     private static void answer(
-            byte[] body, PeerTransport.Reply reply, Function<Long, CompletableFuture<LeaseTimes.Builder>> question) {
+            byte[] body, PeerTransport.Reply reply, Function<Long, CompletableFuture<LeaseTimes.Builder>> request) {
         long id;
         try {
             id = LeaseQuery.parseFrom(body).getId();
@@ -171,7 +171,7 @@ public final class LeaderLeases implements LeaseAuthority {
             reply.failed(malformed);
             return;
         }
-        var unused = question.apply(id).whenComplete((times, failure) -> {
+        var unused = request.apply(id).whenComplete((times, failure) -> {
             Throwable cause = failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
             if (times != null) {
                 reply.answered(times.build().toByteArray());

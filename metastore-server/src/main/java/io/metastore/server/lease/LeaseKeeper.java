@@ -52,7 +52,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The timeout for the outcome of a batch of revocations. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long REVOKE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long CLOSE_MILLIS = 5_000;
 
@@ -221,11 +221,11 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         queue.demote();
     }
 
-    private interface Answer<T> {
+    private interface AsyncOperation<T> {
         CompletableFuture<T> get();
     }
 
-    private <T> CompletableFuture<T> ifLeading(Answer<Void> confirmation, Answer<T> answer) {
+    private <T> CompletableFuture<T> ifLeading(AsyncOperation<Void> confirmation, AsyncOperation<T> operation) {
         if (leader.readyTerm().isEmpty()) {
             return failed(EtcdError.NO_LEADER);
         }
@@ -233,7 +233,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 .get()
                 .handle((confirmed, failure) ->
                         failure == null && countIfLeading().isPresent()
-                                ? answer.get()
+                                ? operation.get()
                                 : LeaseKeeper.<T>failed(EtcdError.NOT_PRIMARY_LESSOR))
                 .thenCompose(Function.identity());
     }
@@ -340,7 +340,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
     }
 
     private boolean isRevoking() {
-        return revoking != null && !revoking.isDone() && nanoTime.getAsLong() - revokingSinceNanos < PATIENCE_NANOS;
+        return revoking != null && !revoking.isDone() && nanoTime.getAsLong() - revokingSinceNanos < REVOKE_TIMEOUT_NANOS;
     }
 
     /** Proposes revoking the leases. If the proposal fails, the queue returns them again. */
@@ -350,7 +350,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
                 .thenCompose(confirmed -> submit.apply(new Command.RevokeExpired(expired, term)))
                 .whenComplete((outcome, failure) -> {
                     if (failure != null || outcome instanceof Outcome.Rejected) {
-                        LOG.warn("leases not revoked count={} outcome={}", expired.size(), outcome, failure);
+                        LOG.warn("failed to revoke expired leases count={} outcome={}", expired.size(), outcome, failure);
                     } else {
                         expirations.add(expired.size());
                         LOG.debug("expired leases revoked count={}", expired.size());
@@ -363,7 +363,7 @@ public final class LeaseKeeper implements LeaseAuthority, AutoCloseable {
         List<Checkpoint> due = queue.takeCheckpoints(MAX_BATCH);
         if (!due.isEmpty()) {
             var unused = submit.apply(checkpoint(due)).exceptionally(failure -> {
-                LOG.warn("lease checkpoints not written count={}", due.size(), failure);
+                LOG.warn("failed to write lease checkpoints count={}", due.size(), failure);
                 return null;
             });
         }

@@ -29,7 +29,7 @@ final class LogFile extends OutputStream {
         } catch (IOException failure) {
             if (!failing) {
                 // The log cannot report its own errors.
-                System.err.println("a log file cannot be written, its lines are lost: " + failure);
+                System.err.println("failed to write a log file, dropping log lines: " + failure);
             }
             failing = true;
         }

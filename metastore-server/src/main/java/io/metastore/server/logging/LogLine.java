@@ -18,7 +18,7 @@ import org.slf4j.helpers.MessageFormatter;
 record LogLine(String level, String caller, String message, List<Field> fields) {
     private static final Pattern FIELDS = Pattern.compile("(?: [A-Za-z][A-Za-z0-9_-]*=\\{\\})+$");
     private static final Pattern FIELD = Pattern.compile(" ([A-Za-z][A-Za-z0-9_-]*)=\\{\\}");
-    private static final String PLACE = "{}";
+    private static final String PLACEHOLDER = "{}";
 
     /** A value with its name. */
     record Field(String name, @Nullable Object value) {}
@@ -46,7 +46,7 @@ record LogLine(String level, String caller, String message, List<Field> fields) 
 
     private static int placesIn(String head) {
         int places = 0;
-        for (int at = head.indexOf(PLACE); at >= 0; at = head.indexOf(PLACE, at + PLACE.length())) {
+        for (int at = head.indexOf(PLACEHOLDER); at >= 0; at = head.indexOf(PLACEHOLDER, at + PLACEHOLDER.length())) {
             places++;
         }
         return places;

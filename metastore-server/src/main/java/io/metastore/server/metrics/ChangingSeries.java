@@ -34,7 +34,7 @@ final class ChangingSeries {
         }
     }
 
-    <T> T whileFresh(Supplier<T> scrape) {
+    <T> T refreshAndScrape(Supplier<T> scrape) {
         synchronized (lock) {
             while (!registrations.isEmpty()) {
                 registrations.remove().run();

@@ -39,7 +39,7 @@ final class Counts {
 
     void add(int index, long amount) {
         long thread = Thread.currentThread().getId();
-        long[] row = rows.get(placeOf(thread));
+        long[] row = rows.get(slotOf(thread));
         if (row != null && row[OWNER] == thread) {
             SUM.setOpaque(row, FIRST + index, row[FIRST + index] + amount);
         } else {
@@ -49,22 +49,22 @@ final class Counts {
 
     private void addWithoutRow(long thread, int index, long amount) {
         shared[index].add(amount);
-        if (rows.get(placeOf(thread)) == null) {
+        if (rows.get(slotOf(thread)) == null) {
             long[] row = new long[FIRST + shared.length + PADDING];
             row[OWNER] = thread;
-            rows.compareAndSet(placeOf(thread), null, row);
+            rows.compareAndSet(slotOf(thread), null, row);
         }
     }
 
-    private static int placeOf(long thread) {
+    private static int slotOf(long thread) {
         return (int) thread & (PLACES - 1);
     }
 
     /** Like {@link LongAdder#sum}, may miss concurrent updates. */
     long sum(int index) {
         long sum = shared[index].sum();
-        for (int place = 0; place < PLACES; place++) {
-            long[] row = rows.get(place);
+        for (int slot = 0; slot < PLACES; slot++) {
+            long[] row = rows.get(slot);
             if (row != null) {
                 sum += (long) SUM.getOpaque(row, FIRST + index);
             }

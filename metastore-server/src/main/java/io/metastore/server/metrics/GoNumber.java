@@ -7,7 +7,7 @@ final class GoNumber {
     /** Go uses an exponent above this many integer digits (Go: strconv, the shortest form of %g). */
     private static final int MAX_DIGITS = 6;
 
-    private static final int LEAST_EXPONENT = -4;
+    private static final int MIN_EXPONENT = -4;
 
     private GoNumber() {}
 
@@ -22,7 +22,7 @@ final class GoNumber {
         }
         BigDecimal number = exactly(value).stripTrailingZeros();
         int exponent = number.precision() - number.scale() - 1;
-        if (exponent >= LEAST_EXPONENT && exponent < MAX_DIGITS) {
+        if (exponent >= MIN_EXPONENT && exponent < MAX_DIGITS) {
             out.append(number.toPlainString());
             return;
         }

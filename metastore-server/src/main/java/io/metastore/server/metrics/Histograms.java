@@ -26,7 +26,7 @@ public final class Histograms implements Collector {
      * @param labels alternating names and values
      */
     public Histogram of(String... labels) {
-        return known.computeIfAbsent(Labels.of(labels), its -> new Histogram(buckets));
+        return known.computeIfAbsent(Labels.of(labels), key -> new Histogram(buckets));
     }
 
     @Override

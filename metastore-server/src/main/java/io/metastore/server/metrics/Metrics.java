@@ -30,20 +30,20 @@ public final class Metrics {
     private final Map<String, Histograms> histograms = new ConcurrentHashMap<>();
     private final Map<String, DoubleSupplier> unlabelledGauges = new ConcurrentHashMap<>();
     private final ChangingSeries changing = new ChangingSeries();
-    /** Null until the first scrape. Accessed only within {@link ChangingSeries#whileFresh}. */
+    /** Null until the first scrape. Accessed only within {@link ChangingSeries#refreshAndScrape}. */
     private @Nullable PrometheusMeterRegistry registry;
 
     private PrometheusMeterRegistry registry() {
-        PrometheusMeterRegistry made = registry;
-        if (made == null) {
-            made = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        PrometheusMeterRegistry instance = registry;
+        if (instance == null) {
+            instance = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
             // Export etcd's names unchanged.
-            made.config().namingConvention(NamingConvention.identity).onMeterRegistrationFailed((id, why) -> {
-                throw new IllegalArgumentException("%s: %s".formatted(id, why));
+            instance.config().namingConvention(NamingConvention.identity).onMeterRegistrationFailed((id, reason) -> {
+                throw new IllegalArgumentException("%s: %s".formatted(id, reason));
             });
-            registry = made;
+            registry = instance;
         }
-        return made;
+        return instance;
     }
 
     /** Defers an expensive registration until the next scrape. */
@@ -119,10 +119,10 @@ public final class Metrics {
 
     /** Registers a histogram family. Each series is exported from its first use. */
     public Histograms histograms(String name, String help, Buckets buckets) {
-        return histograms.computeIfAbsent(name, its -> {
-            Histograms made = new Histograms(its, help, buckets);
-            changing.addOnce(() -> registry().getPrometheusRegistry().register(made));
-            return made;
+        return histograms.computeIfAbsent(name, key -> {
+            Histograms instance = new Histograms(key, help, buckets);
+            changing.addOnce(() -> registry().getPrometheusRegistry().register(instance));
+            return instance;
         });
     }
 
@@ -136,6 +136,6 @@ public final class Metrics {
     }
 
     MetricSnapshots snapshot() {
-        return changing.whileFresh(() -> registry().getPrometheusRegistry().scrape());
+        return changing.refreshAndScrape(() -> registry().getPrometheusRegistry().scrape());
     }
 }

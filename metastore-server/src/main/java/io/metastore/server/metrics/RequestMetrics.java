@@ -56,10 +56,10 @@ public final class RequestMetrics {
         Histogram run = null;
         int length = 0;
         for (Command command : commands) {
-            Histogram its = requests.of(command, success);
-            if (its != run) {
+            Histogram series = requests.of(command, success);
+            if (series != run) {
                 count(run, nanos, length);
-                run = its;
+                run = series;
                 length = 0;
             }
             length++;
@@ -104,25 +104,25 @@ public final class RequestMetrics {
     /** Histograms by request type, created on first use. */
     private static final class Times {
         private final Map<Class<?>, SuccessHistogram> known = new ConcurrentHashMap<>();
-        private final Function<String, SuccessHistogram> make;
+        private final Function<String, SuccessHistogram> factory;
 
-        Times(Function<String, SuccessHistogram> make) {
-            this.make = make;
+        Times(Function<String, SuccessHistogram> factory) {
+            this.factory = factory;
         }
 
         /** Returns null if etcd has no label for the command. */
         @Nullable
         Histogram of(Command command, boolean success) {
             Class<?> kind = CommandNames.kindOf(command);
-            SuccessHistogram its = known.get(kind);
-            if (its == null) {
+            SuccessHistogram series = known.get(kind);
+            if (series == null) {
                 String name = CommandNames.of(kind);
                 if (name == null) {
                     return null;
                 }
-                its = known.computeIfAbsent(kind, unknown -> make.apply(name));
+                series = known.computeIfAbsent(kind, unknown -> factory.apply(name));
             }
-            return its.of(success);
+            return series.of(success);
         }
     }
 }

@@ -23,12 +23,12 @@ final class SuccessHistogram {
         String[] all = Arrays.copyOf(labels, labels.length + 2);
         all[labels.length] = "success";
         all[labels.length + 1] = Boolean.toString(success);
-        Histogram made = family.of(all);
+        Histogram instance = family.of(all);
         if (success) {
-            succeeded = made;
+            succeeded = instance;
         } else {
-            failed = made;
+            failed = instance;
         }
-        return made;
+        return instance;
     }
 }

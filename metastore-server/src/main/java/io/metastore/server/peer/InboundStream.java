@@ -104,10 +104,10 @@ final class InboundStream {
         }
 
         @Override
-        public void failed(Exception why) {
-            PeerException known = why instanceof PeerException peer
+        public void failed(Exception cause) {
+            PeerException known = cause instanceof PeerException peer
                     ? peer
-                    : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(why));
+                    : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(cause));
             release(0);
             wire.fail(id, known.toProto());
         }

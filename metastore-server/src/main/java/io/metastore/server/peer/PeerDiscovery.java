@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /** Fetches a cluster's member list before this member joins. */
 public final class PeerDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
-    private static final int MAX_ANSWER_BYTES = 1 << 20;
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
     /** A short timeout for peers that may not be running. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     /**
@@ -47,7 +47,7 @@ public final class PeerDiscovery {
      * The first response of a member that knows the cluster's members; empty if there is none. Blocks for some seconds.
      */
     public static Optional<MembersResponse> askAny(PeerDialer dialer, List<URI> urls) {
-        return askEach(dialer, urls, answer -> true, TIMEOUT);
+        return queryEach(dialer, urls, answer -> true, TIMEOUT);
     }
 
     /**
@@ -61,7 +61,7 @@ public final class PeerDiscovery {
             throws InterruptedException {
         long giveUp = System.nanoTime() + retryTimeout.toNanos();
         while (true) {
-            Optional<MembersResponse> answer = askEach(dialer, urls, upToDate, NEEDED_TIMEOUT);
+            Optional<MembersResponse> answer = queryEach(dialer, urls, upToDate, NEEDED_TIMEOUT);
             if (answer.isEmpty() || upToDate.test(answer.get()) || System.nanoTime() - giveUp >= 0) {
                 return answer;
             }
@@ -75,7 +75,7 @@ public final class PeerDiscovery {
         Optional<MembersResponse> response = askAny(dialer, List.of(url));
         boolean timedOut = response.isEmpty() && System.nanoTime() - start >= TIMEOUT.toNanos();
         return timedOut && HostPort.of(url).filter(PeerDiscovery::isListening).isPresent()
-                ? askEach(dialer, List.of(url), any -> true, NEEDED_TIMEOUT)
+                ? queryEach(dialer, List.of(url), any -> true, NEEDED_TIMEOUT)
                 : response;
     }
 
@@ -89,7 +89,7 @@ public final class PeerDiscovery {
     }
 
     /** The first wanted response, or the last if none is. */
-    private static Optional<MembersResponse> askEach(
+    private static Optional<MembersResponse> queryEach(
             PeerDialer dialer, List<URI> urls, Predicate<MembersResponse> wanted, Duration timeout) {
         Optional<MembersResponse> last = Optional.empty();
         for (URI url : urls) {
@@ -116,7 +116,7 @@ public final class PeerDiscovery {
             throws ExecutionException, InterruptedException, TimeoutException, IOException {
         try (PeerLoop loop = new PeerLoop("metastore-discovery-")) {
             Response response = new Response();
-            new FramedStream(loop, MAX_ANSWER_BYTES, Frame.of(Frame.MEMBERS, 0, Frame.EMPTY), response)
+            new FramedStream(loop, MAX_RESPONSE_BYTES, Frame.of(Frame.MEMBERS, 0, Frame.EMPTY), response)
                     .dial(dialer, url);
             return MembersResponse.parseFrom(response.body.get(timeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (ExecutionException failure) {
@@ -133,7 +133,7 @@ public final class PeerDiscovery {
 
     private static MembersResponse fetchByGrpc(PeerDialer dialer, URI url, Duration timeout) {
         ManagedChannel channel =
-                dialer.channelTo(url).maxInboundMessageSize(MAX_ANSWER_BYTES).build();
+                dialer.channelTo(url).maxInboundMessageSize(MAX_RESPONSE_BYTES).build();
         try {
             return PeerGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)

@@ -118,9 +118,9 @@ final class PeerLink implements AutoCloseable {
                         up ? "too many requests in flight" : "no connection to member " + Long.toHexString(member)));
     }
 
-    private void fail(PeerTransport.Reply reply, Exception why) {
+    private void fail(PeerTransport.Reply reply, Exception reason) {
         traffic.notSent(1);
-        reply.failed(why);
+        reply.failed(reason);
     }
 
     /** Times out requests, attempts and silent connections. Called on the event loop every {@link Liveness#TICK}. */
@@ -189,12 +189,12 @@ final class PeerLink implements AutoCloseable {
         end("closed");
     }
 
-    private void end(String why) {
+    private void end(String reason) {
         List<Connection> ended = connections;
         if (!closed && up) {
-            log.disconnected(ended.get(0).url, why);
+            log.disconnected(ended.get(0).url, reason);
         } else if (!closed && !ended.isEmpty()) {
-            log.connectFailed(ended.get(0).url, why);
+            log.connectFailed(ended.get(0).url, reason);
         }
         if (up) {
             traffic.disconnected();
@@ -213,7 +213,7 @@ final class PeerLink implements AutoCloseable {
         notifyAll();
         for (Connection connection : ended) {
             List<PeerTransport.Reply> lost = connection.calls.close();
-            Exception failure = new ConnectException("member " + Long.toHexString(member) + ": " + why);
+            Exception failure = new ConnectException("member " + Long.toHexString(member) + ": " + reason);
             loop.execute(() -> lost.forEach(reply -> fail(reply, failure)));
         }
         tryAtNanos = System.nanoTime() + pause;
@@ -288,9 +288,9 @@ final class PeerLink implements AutoCloseable {
         }
 
         @Override
-        public void failed(long id, PeerException why) {
+        public void failed(long id, PeerException reason) {
             traffic.received(Frame.HEADER_BYTES);
-            calls.take(id).failed(why);
+            calls.take(id).failed(reason);
         }
 
         @Override

@@ -258,11 +258,11 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
             }
 
             @Override
-            public void failed(Exception why) {
+            public void failed(Exception cause) {
                 response.completeExceptionally(
-                        why instanceof PeerException known
+                        cause instanceof PeerException known
                                 ? known
-                                : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(why.getMessage())));
+                                : new PeerException(PeerException.Kind.UNKNOWN, String.valueOf(cause.getMessage())));
             }
         });
         return response;

@@ -16,7 +16,7 @@ interface PeerStream {
 
         void answered(long id, byte[] body);
 
-        void failed(long id, PeerException why);
+        void failed(long id, PeerException cause);
 
         /** The stream is closed; {@code refused} if the address refused or closed the connection without a response. */
         void closed(Status status, boolean refused);

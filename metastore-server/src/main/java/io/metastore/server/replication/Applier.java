@@ -112,7 +112,7 @@ public final class Applier implements ReplicatedStateMachine {
 
     @Override
     public void apply(List<CommittedEntry> batch) {
-        Map<LoopContext, List<Runnable>> answers = new LinkedHashMap<>();
+        Map<LoopContext, List<Runnable>> responses = new LinkedHashMap<>();
         List<ForwardedProposal> forwarded = null;
         long since = slow.now();
         clock = System.nanoTime();
@@ -125,7 +125,7 @@ public final class Applier implements ReplicatedStateMachine {
             if (proposal != null) {
                 commands = proposal.commands();
                 List<Outcome> outcomes = applyOwn(commands, entry);
-                answers.computeIfAbsent(proposal.origin(), origin -> new ArrayList<>())
+                responses.computeIfAbsent(proposal.origin(), origin -> new ArrayList<>())
                         .add(() -> proposal.deliver(outcomes));
             } else if (entry.proposal() instanceof ForwardedProposal others) {
                 commands = others.commands();
@@ -145,8 +145,8 @@ public final class Applier implements ReplicatedStateMachine {
                 // Commit between entries. A larger batch would be written in chunks with undo data, which is slower.
                 commit(entry);
                 // Respond now, because applying the next entry may take long.
-                respond(answers, forwarded);
-                answers.clear();
+                respond(responses, forwarded);
+                responses.clear();
                 forwarded = null;
                 since = slow.now();
                 clock = System.nanoTime();
@@ -154,7 +154,7 @@ public final class Applier implements ReplicatedStateMachine {
         }
         commit(last);
         slow.written(since, batch.size());
-        respond(answers, forwarded);
+        respond(responses, forwarded);
         if (!respondedOn.isEmpty()) {
             awaitDelivery();
         }
@@ -165,11 +165,11 @@ public final class Applier implements ReplicatedStateMachine {
      * Responses are sent after the events of their batch. Otherwise a client that writes again at once could get both
      * changes in one watch response, where etcd sends one for each revision.
      */
-    private void respond(Map<LoopContext, List<Runnable>> answers, @Nullable List<ForwardedProposal> forwarded) {
+    private void respond(Map<LoopContext, List<Runnable>> responses, @Nullable List<ForwardedProposal> forwarded) {
         if (answerBytes > maxAnswerBytes / 8) {
-            respondedOn.addAll(answers.keySet());
+            respondedOn.addAll(responses.keySet());
         }
-        answers.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
+        responses.forEach((origin, deliveries) -> origin.tell(() -> deliveries.forEach(Runnable::run)));
         if (forwarded != null) {
             forwarded.forEach(ForwardedProposal::applied);
         }
@@ -220,9 +220,9 @@ public final class Applier implements ReplicatedStateMachine {
             state.limitResponses(Math.max(1, maxAnswerBytes - answerBytes));
             boolean fits = quota.hasSpaceFor(command);
             Outcome outcome = state.apply(command, entry.index(), entry.term());
-            Outcome told = fits || outcome instanceof Outcome.Rejected ? outcome : NO_SPACE;
-            applied(command, told);
-            outcomes.add(withinBounds(told));
+            Outcome clientOutcome = fits || outcome instanceof Outcome.Rejected ? outcome : NO_SPACE;
+            applied(command, clientOutcome);
+            outcomes.add(withinBounds(clientOutcome));
         }
         return outcomes;
     }

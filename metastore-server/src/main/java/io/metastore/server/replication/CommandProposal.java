@@ -90,24 +90,24 @@ final class CommandProposal implements Proposal {
     }
 
     @Override
-    public void failed(RaftException why) {
-        onFailure.accept(this, why);
+    public void failed(RaftException cause) {
+        onFailure.accept(this, cause);
     }
 
     /** Thread-safe. */
-    void failOnOrigin(Throwable why) {
-        if (!origin.tell(() -> fail(why))) {
+    void failOnOrigin(Throwable cause) {
+        if (!origin.tell(() -> fail(cause))) {
             settled.set(true);
         }
     }
 
     /** Called on the submitter's thread. */
-    void fail(Throwable why) {
+    void fail(Throwable cause) {
         if (settled.compareAndSet(false, true)) {
             failures.add(listeners.size());
             metrics.failed(commands, System.nanoTime() - startNanos);
             for (OutcomeListener listener : listeners) {
-                listener.failed(why);
+                listener.failed(cause);
             }
         }
     }

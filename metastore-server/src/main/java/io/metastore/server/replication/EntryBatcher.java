@@ -117,9 +117,9 @@ final class EntryBatcher {
         }
 
         @Override
-        public void failed(Throwable why) {
+        public void failed(Throwable cause) {
             completed();
-            delegate.failed(why);
+            delegate.failed(cause);
         }
 
         private void completed() {

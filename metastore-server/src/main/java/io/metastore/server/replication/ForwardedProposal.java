@@ -52,12 +52,12 @@ final class ForwardedProposal implements Proposal {
     }
 
     @Override
-    public void failed(RaftException why) {
-        reply.failed(new PeerException(kindOf(why), String.valueOf(why.getMessage())));
+    public void failed(RaftException cause) {
+        reply.failed(new PeerException(kindOf(cause), String.valueOf(cause.getMessage())));
     }
 
-    private static PeerException.Kind kindOf(RaftException why) {
-        if (why instanceof RaftException.Refused refused) {
+    private static PeerException.Kind kindOf(RaftException cause) {
+        if (cause instanceof RaftException.Refused refused) {
             return switch (refused.reason()) {
                 case NOT_LEADER, STOPPED -> PeerException.Kind.NOT_LEADER;
                 case BUSY -> PeerException.Kind.BUSY;

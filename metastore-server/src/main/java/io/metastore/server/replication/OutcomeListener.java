@@ -8,5 +8,5 @@ public interface OutcomeListener {
     void applied(Outcome outcome);
 
     /** No outcome is available; the kind of failure says whether the command can still take effect. */
-    void failed(Throwable why);
+    void failed(Throwable cause);
 }

@@ -29,7 +29,7 @@ public final class OwnProposals {
     }
 
     /** Whether there is capacity for another proposal; a single one always fits. */
-    boolean hasRoomFor(CommandProposal proposal) {
+    boolean hasCapacityFor(CommandProposal proposal) {
         long held = bytes.get();
         return held == 0 || held + sizeOf(proposal) <= maxBytes;
     }

@@ -147,8 +147,8 @@ public final class Proposer implements AutoCloseable {
             }
 
             @Override
-            public void failed(Throwable why) {
-                future.completeExceptionally(why);
+            public void failed(Throwable cause) {
+                future.completeExceptionally(cause);
             }
         });
         return future;
@@ -169,8 +169,8 @@ public final class Proposer implements AutoCloseable {
             }
 
             @Override
-            public void failed(Exception why) {
-                applied.completeExceptionally(why);
+            public void failed(Exception cause) {
+                applied.completeExceptionally(cause);
             }
         }));
         return applied;
@@ -270,7 +270,7 @@ public final class Proposer implements AutoCloseable {
             proposal.failOnOrigin(EtcdError.STOPPED.exception());
         } else if (raft.isSoleVoter() && raft.leadership().self()) {
             raft.propose(proposal);
-        } else if (own.hasRoomFor(proposal)) {
+        } else if (own.hasCapacityFor(proposal)) {
             own.add(proposal);
             route(proposal);
         } else {
@@ -299,18 +299,18 @@ public final class Proposer implements AutoCloseable {
                 });
     }
 
-    private void notProposed(CommandProposal proposal, PeerException why) {
-        switch (why.kind()) {
+    private void notProposed(CommandProposal proposal, PeerException cause) {
+        switch (cause.kind()) {
             case NOT_SENT, NOT_LEADER -> park(proposal);
             case BUSY -> retryWhenBusy(proposal);
-            case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(why.etcdError(), EtcdError.TIMEOUT));
-            case UNKNOWN -> LOG.debug("the outcome of a forwarded proposal is unknown", why);
+            case ETCD_ERROR -> refuse(proposal, Objects.requireNonNullElse(cause.etcdError(), EtcdError.TIMEOUT));
+            case UNKNOWN -> LOG.debug("the outcome of a forwarded proposal is unknown", cause);
         }
     }
 
     /** Called by Raft, on any thread. */
-    private void notApplied(CommandProposal proposal, RaftException why) {
-        if (why instanceof RaftException.Refused refused) {
+    private void notApplied(CommandProposal proposal, RaftException cause) {
+        if (cause instanceof RaftException.Refused refused) {
             switch (refused.reason()) {
                 case NOT_LEADER -> {
                     own.add(proposal);
@@ -321,7 +321,7 @@ public final class Proposer implements AutoCloseable {
                 case STOPPED -> refuse(proposal, EtcdError.STOPPED);
             }
         } else if (!own.contains(proposal)) {
-            proposal.failOnOrigin(why);
+            proposal.failOnOrigin(cause);
         }
         // Otherwise the next leader may still commit it. The proposal completes when this member applies it, or times
         // out.
@@ -331,7 +331,7 @@ public final class Proposer implements AutoCloseable {
     private void retryWhenBusy(CommandProposal proposal) {
         // Stops early, because unlike a timeout a refusal tells the client that its write had no effect.
         boolean hasTime = System.nanoTime() - proposal.startNanos() < timeoutNanos * 3 / 4;
-        if (hasTime && (own.contains(proposal) || own.hasRoomFor(proposal))) {
+        if (hasTime && (own.contains(proposal) || own.hasCapacityFor(proposal))) {
             own.add(proposal);
             park(proposal);
         } else {

@@ -52,11 +52,11 @@ public final class ReadGate {
                 caller.tell(read);
             }
         };
-        Consumer<Throwable> onFailure = why -> {
+        Consumer<Throwable> onFailure = cause -> {
             if (caller == null || Thread.currentThread() == thread) {
-                failed.accept(why);
+                failed.accept(cause);
             } else {
-                caller.tell(() -> failed.accept(why));
+                caller.tell(() -> failed.accept(cause));
             }
         };
         if (upstream == null || !upstream.isActive()) {

@@ -36,10 +36,10 @@ public record AllowedNames(List<String> hosts, List<String> commonNames) {
     }
 
     void check(X509Certificate leaf) throws CertificateException {
-        boolean hostFits = hosts.isEmpty() || hosts.stream().anyMatch(name -> isFor(leaf, name));
+        boolean hostAllowed = hosts.isEmpty() || hosts.stream().anyMatch(name -> isFor(leaf, name));
         String commonName = commonNames.isEmpty() ? null : commonName(leaf);
-        boolean nameFits = commonNames.isEmpty() || (commonName != null && commonNames.contains(commonName));
-        if (!hostFits || !nameFits) {
+        boolean commonNameAllowed = commonNames.isEmpty() || (commonName != null && commonNames.contains(commonName));
+        if (!hostAllowed || !commonNameAllowed) {
             throw new CertificateException("client certificate authentication failed");
         }
     }

@@ -42,7 +42,7 @@ final class CallerAddress {
 
     static void lookUp(List<String> names, InetAddress caller, Resolver resolver) {
         // The canonical name covers name services other than DNS and the hosts file.
-        if (names.stream().anyMatch(name -> !name.startsWith("*") && leadsTo(name, caller))
+        if (names.stream().anyMatch(name -> !name.startsWith("*") && resolvesTo(name, caller))
                 || isNamed(names, caller.getCanonicalHostName())) {
             return;
         }
@@ -69,7 +69,7 @@ final class CallerAddress {
                 .anyMatch(name -> name.startsWith("*.") ? found.endsWith(name.substring(1)) : found.equals(name));
     }
 
-    private static boolean leadsTo(String name, InetAddress caller) {
+    private static boolean resolvesTo(String name, InetAddress caller) {
         try {
             return List.of(InetAddress.getAllByName(name)).contains(caller);
         } catch (UnknownHostException unknown) {

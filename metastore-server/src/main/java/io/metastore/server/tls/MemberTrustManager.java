@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 /** Verifies the remote certificate during the handshake of an inbound or outbound connection. */
 final class MemberTrustManager extends X509ExtendedTrustManager {
     /** Null for outbound connections under auto TLS, which has no CA. */
-    private final @Nullable ChainVerifier authorities;
+    private final @Nullable ChainVerifier chainVerifier;
 
     private final AllowedNames allowed;
 
-    private MemberTrustManager(@Nullable ChainVerifier authorities, AllowedNames allowed) {
-        this.authorities = authorities;
+    private MemberTrustManager(@Nullable ChainVerifier chainVerifier, AllowedNames allowed) {
+        this.chainVerifier = chainVerifier;
         this.allowed = allowed;
     }
 
@@ -33,8 +33,8 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        if (authorities != null) {
-            authorities.verify(chain, ChainVerifier.Usage.SERVER);
+        if (chainVerifier != null) {
+            chainVerifier.verify(chain, ChainVerifier.Usage.SERVER);
             checkHost(chain[0], engine.getPeerHost());
         }
         allowed.check(chain[0]);
@@ -61,10 +61,10 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        if (authorities == null) {
+        if (chainVerifier == null) {
             throw new CertificateException("no CA to verify clients with");
         }
-        authorities.verify(chain, ChainVerifier.Usage.CLIENT);
+        chainVerifier.verify(chain, ChainVerifier.Usage.CLIENT);
     }
 
     @Override
@@ -79,6 +79,6 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return authorities == null ? new X509Certificate[0] : authorities.trusted();
+        return chainVerifier == null ? new X509Certificate[0] : chainVerifier.trusted();
     }
 }

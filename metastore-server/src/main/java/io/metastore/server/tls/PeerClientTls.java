@@ -69,21 +69,21 @@ public final class PeerClientTls {
     }
 
     private Contexts current() {
-        ReloadedContext made = context;
-        return (made == null ? make() : made).current();
+        ReloadedContext instance = context;
+        return (instance == null ? createContext() : instance).current();
     }
 
-    private synchronized ReloadedContext make() {
-        ReloadedContext made = context;
-        if (made == null) {
+    private synchronized ReloadedContext createContext() {
+        ReloadedContext instance = context;
+        if (instance == null) {
             try {
-                made = read(config);
+                instance = read(config);
             } catch (IOException unusable) {
                 throw new UncheckedIOException(unusable);
             }
-            context = made;
+            context = instance;
         }
-        return made;
+        return instance;
     }
 
     /** Whether the TLS context has been created. */

@@ -20,14 +20,14 @@ final class ReloadedContext {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadedContext.class);
 
     /** Builds the contexts from the files' contents. */
-    interface Maker {
-        Contexts make(TlsFiles files) throws GeneralSecurityException, SSLException;
+    interface ContextFactory {
+        Contexts create(TlsFiles files) throws GeneralSecurityException, SSLException;
     }
 
     private final @Nullable Path certificate;
     private final @Nullable Path key;
     private final @Nullable Path trustedCa;
-    private final Maker maker;
+    private final ContextFactory factory;
     private volatile Loaded loaded;
     // The unusable files for which a warning was already logged. Guarded by this.
     private @Nullable TlsFiles refused;
@@ -40,11 +40,11 @@ final class ReloadedContext {
      *
      * @throws IOException if the files are unusable, with a message for the operator
      */
-    ReloadedContext(@Nullable CertificateFiles shown, @Nullable Path trustedCa, Maker maker) throws IOException {
-        this.certificate = shown == null ? null : shown.certificate();
-        this.key = shown == null ? null : shown.key();
+    ReloadedContext(@Nullable CertificateFiles certificateFiles, @Nullable Path trustedCa, ContextFactory factory) throws IOException {
+        this.certificate = certificateFiles == null ? null : certificateFiles.certificate();
+        this.key = certificateFiles == null ? null : certificateFiles.key();
         this.trustedCa = trustedCa;
-        this.maker = maker;
+        this.factory = factory;
         TlsFiles files;
         try {
             files = TlsFiles.read(certificate, key, trustedCa);
@@ -52,7 +52,7 @@ final class ReloadedContext {
             throw new IOException("TLS files cannot be read: " + unreadable, unreadable);
         }
         try {
-            this.loaded = new Loaded(files, maker.make(files));
+            this.loaded = new Loaded(files, factory.create(files));
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {
             throw new IOException(
                     "TLS files %s cannot be used: %s".formatted(paths(), unusable.getMessage()), unusable);
@@ -84,7 +84,7 @@ final class ReloadedContext {
             return loaded.context;
         }
         try {
-            loaded = new Loaded(files, maker.make(files));
+            loaded = new Loaded(files, factory.create(files));
             refused = null;
             LOG.info("TLS files changed: new connections use them cert-file={}", certificate);
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException unusable) {

@@ -56,12 +56,12 @@ public record SelfSigned(Path directory, List<String> hosts, int years) {
         Path key = directory.resolve("key.pem");
         if (!Files.exists(certificate) || !Files.exists(key)) {
             Files.createDirectories(directory, OwnerOnly.directory(directory));
-            make(certificate, key);
+            generate(certificate, key);
         }
         return new CertificateFiles(certificate, key);
     }
 
-    private void make(Path certificate, Path key) throws IOException {
+    private void generate(Path certificate, Path key) throws IOException {
         Instant now = Instant.now();
         Instant end = now.plus(Duration.ofDays(365L * years));
         try {
@@ -84,14 +84,14 @@ public record SelfSigned(Path directory, List<String> hosts, int years) {
             builder.addExtension(Extension.subjectAlternativeName, false, names(hosts));
             X509CertificateHolder signed =
                     builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()));
-            X509Certificate made = new JcaX509CertificateConverter().getCertificate(signed);
+            X509Certificate generated = new JcaX509CertificateConverter().getCertificate(signed);
             // The key first: a certificate without it would not be replaced.
             Files.deleteIfExists(key);
             Files.createFile(key, OwnerOnly.file(key));
             Files.write(key, pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
-            Files.write(certificate, pem("CERTIFICATE", made.getEncoded()));
+            Files.write(certificate, pem("CERTIFICATE", generated.getEncoded()));
         } catch (GeneralSecurityException | OperatorCreationException impossible) {
-            throw new IOException("cannot make a certificate signed by itself", impossible);
+            throw new IOException("cannot generate a self-signed certificate", impossible);
         }
         LOG.warn("automatically generate certificates cert-file={} hosts={} not-after={}", certificate, hosts, end);
     }

@@ -83,9 +83,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     /**
      * Called under the lock, so that the latest change wins.
      */
-    private void accept(boolean further) {
+    private void accept(boolean enabled) {
         for (Channel socket : sockets) {
-            socket.config().setAutoRead(further);
+            socket.config().setAutoRead(enabled);
         }
     }
 

@@ -24,7 +24,7 @@ public enum FileDescriptorQuota {
      * Members must reach each other even if few descriptors are free, as when many run in one
      * process.
      */
-    private static final int LEAST = 32;
+    private static final int MINIMUM = 32;
 
     private static final Path OPEN = Path.of("/proc/self/fd");
     private static final Path LIMITS = Path.of("/proc/self/limits");
@@ -45,7 +45,7 @@ public enum FileDescriptorQuota {
     }
 
     int of(long freeDescriptors) {
-        return (int) Math.max(LEAST, Math.min(Integer.MAX_VALUE, freeDescriptors / PARTS * parts));
+        return (int) Math.max(MINIMUM, Math.min(Integer.MAX_VALUE, freeDescriptors / PARTS * parts));
     }
 
     /**

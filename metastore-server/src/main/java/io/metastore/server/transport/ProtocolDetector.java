@@ -170,17 +170,17 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             reject(context, ConnectionErrors.describe(completion.cause()));
             return;
         }
-        SSLSession made = handler.engine().getSession();
+        SSLSession tlsSession = handler.engine().getSession();
         try {
-            commonName = tls.checkClient(made);
+            commonName = tls.checkClient(tlsSession);
         } catch (CertificateException refusal) {
             reject(context, String.valueOf(refusal.getMessage()));
             return;
         }
-        session = made;
+        session = tlsSession;
         startDeadline(context);
         CompletableFuture<Void> address =
-                tls.checkAddress(made, context.channel().remoteAddress());
+                tls.checkAddress(tlsSession, context.channel().remoteAddress());
         if (address.isDone() && !address.isCompletedExceptionally()) {
             state = State.SECURED;
             return;
@@ -236,16 +236,16 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void handOverToGrpc(ChannelHandlerContext context, Grpc taker) {
+    private void handOverToGrpc(ChannelHandlerContext context, Grpc target) {
         stopDeadline();
         state = State.DECIDED;
         ByteBuf bytes = received;
         received = Unpooled.EMPTY_BUFFER;
-        taker.takeOver(context, session, commonName);
+        target.takeOver(context, session, commonName);
         context.fireChannelRead(bytes);
     }
 
-    private void handOver(ChannelHandlerContext context, Consumer<Channel> taker) {
+    private void handOver(ChannelHandlerContext context, Consumer<Channel> target) {
         stopDeadline();
         state = State.DECIDED;
         ByteBuf bytes = received;
@@ -255,15 +255,15 @@ public final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         while (context.pipeline().last() != this) {
             context.pipeline().removeLast();
         }
-        taker.accept(context.channel());
+        target.accept(context.channel());
         context.fireChannelRead(bytes);
         context.pipeline().remove(this);
     }
 
-    private void reject(ChannelHandlerContext context, String why) {
+    private void reject(ChannelHandlerContext context, String reason) {
         state = State.REFUSED;
         SslHandler handler = context.pipeline().get(SslHandler.class);
-        offer.rejected().rejected(context.channel(), handler, why);
+        offer.rejected().rejected(context.channel(), handler, reason);
         context.close();
     }
 

@@ -19,7 +19,7 @@ public final class RejectedConnections {
     private static final long PAUSE_NANOS = 1_000_000_000L;
 
     private final AtomicLong nextNanos = new AtomicLong(System.nanoTime());
-    private final LongAdder untold = new LongAdder();
+    private final LongAdder suppressed = new LongAdder();
 
     private final String endpoint;
 
@@ -30,11 +30,11 @@ public final class RejectedConnections {
         this.endpoint = endpoint;
     }
 
-    void rejected(Channel channel, @Nullable SslHandler handler, String why) {
+    void rejected(Channel channel, @Nullable SslHandler handler, String reason) {
         long now = System.nanoTime();
         long next = nextNanos.get();
         if (now - next < 0 || !nextNanos.compareAndSet(next, now + PAUSE_NANOS)) {
-            untold.increment();
+            suppressed.increment();
             return;
         }
         LOG.warn(
@@ -42,8 +42,8 @@ public final class RejectedConnections {
                 endpoint,
                 channel.remoteAddress(),
                 serverName(handler),
-                why,
-                untold.sumThenReset());
+                reason,
+                suppressed.sumThenReset());
     }
 
     private static String serverName(@Nullable SslHandler handler) {

@@ -62,13 +62,13 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         unflushed = true;
         totalBytes += message instanceof ByteBuf written ? written.readableBytes() : 0;
         if (!(message instanceof ByteBuf buffer) || (buffer.readableBytes() > MAX_COPIED_BYTES && buffer.isDirect())) {
-            passOn(context);
+            writePending(context);
             context.write(message, promise);
             return;
         }
         int size = buffer.readableBytes();
         if (bytes + size > MAX_JOINED_BYTES) {
-            passOn(context);
+            writePending(context);
         }
         buffers.add(buffer);
         promises.add(promise);
@@ -84,31 +84,31 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
         if (unflushed) {
             beforeFlush.run();
             unflushed = false;
-            passOn(context);
+            writePending(context);
             context.flush();
         }
     }
 
     @Override
     public void close(ChannelHandlerContext context, ChannelPromise promise) {
-        passOn(context);
+        writePending(context);
         context.close(promise);
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        passOn(context);
+        writePending(context);
     }
 
-    private void passOn(ChannelHandlerContext context) {
+    private void writePending(ChannelHandlerContext context) {
         if (buffers.isEmpty()) {
             return;
         }
         ByteBuf first = buffers.get(0);
         if (buffers.size() == 1 && first.isDirect()) {
-            ChannelPromise its = promises.get(0);
+            ChannelPromise onlyPromise = promises.get(0);
             clear();
-            context.write(first, its);
+            context.write(first, onlyPromise);
         } else {
             passJoined(context);
         }
@@ -128,24 +128,24 @@ final class WriteCoalescingHandler extends ChannelOutboundHandlerAdapter {
             return;
         }
         buffers.forEach(ByteBuf::release);
-        ChannelPromise[] theirs = promises.toArray(new ChannelPromise[0]);
+        ChannelPromise[] originalPromises = promises.toArray(new ChannelPromise[0]);
         clear();
-        context.write(joined, context.newPromise().addListener(written -> completeAll(theirs, written)));
+        context.write(joined, context.newPromise().addListener(written -> completeAll(originalPromises, written)));
     }
 
     /**
      * Nothing may be sent after a lost write, because the client would misparse the stream.
      */
-    private void cutOff(ChannelHandlerContext context, Throwable why) {
+    private void cutOff(ChannelHandlerContext context, Throwable cause) {
         // Promise listeners may write again.
         ByteBuf[] lost = buffers.toArray(new ByteBuf[0]);
-        ChannelPromise[] theirs = promises.toArray(new ChannelPromise[0]);
+        ChannelPromise[] originalPromises = promises.toArray(new ChannelPromise[0]);
         clear();
         context.close();
         for (ByteBuf buffer : lost) {
             ReferenceCountUtil.safeRelease(buffer);
         }
-        completeAll(theirs, context.newFailedFuture(why));
+        completeAll(originalPromises, context.newFailedFuture(cause));
     }
 
     private void clear() {

@@ -109,7 +109,7 @@ final class History {
             }
         }
         if (points.isEmpty()) {
-            throw new IOException(target.describe() + " is not restorable; " + nearest(target) + elsewhere(target));
+            throw new IOException(target.describe() + " is not restorable; " + nearest(target) + otherTimelineHint(target));
         }
         points.sort(Comparator.comparingLong(
                         (Target.Point point) -> point.position().index())
@@ -162,7 +162,7 @@ final class History {
         return new AmbiguousException(message.toString());
     }
 
-    private String elsewhere(Target target) throws IOException {
+    private String otherTimelineHint(Target target) throws IOException {
         for (Timeline timeline : Lists.reverse(catalog.timelines())) {
             if (!pointsIn(new Part(timeline, Long.MAX_VALUE), target).isEmpty()) {
                 return (named ? ". Another" : ". An abandoned") + " timeline has it: pass --timeline="

@@ -85,14 +85,14 @@ final class S3Clients {
             return http;
         }
         try (InputStream in = Files.newInputStream(Path.of(caFile))) {
-            KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
-            authorities.load(null, null);
+            KeyStore trustStore = KeyStore.getInstance(KeyStore.getDefaultType());
+            trustStore.load(null, null);
             for (Certificate certificate :
                     CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                authorities.setCertificateEntry("ca" + authorities.size(), certificate);
+                trustStore.setCertificateEntry("ca" + trustStore.size(), certificate);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(authorities);
+            trust.init(trustStore);
             return http.tlsTrustManagersProvider(trust::getTrustManagers);
         } catch (IOException | GeneralSecurityException unusable) {
             throw new StoreUnavailableException("cannot read the S3 CA file " + caFile + ": " + unusable, unusable);

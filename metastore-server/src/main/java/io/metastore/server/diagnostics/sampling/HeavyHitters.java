@@ -45,7 +45,7 @@ final class HeavyHitters<T> {
     private final Map<T, Counter<T>> counters = new HashMap<>();
     private final TreeSet<Counter<T>> byCount = new TreeSet<>(
             Comparator.<Counter<T>>comparingLong(counter -> counter.count).thenComparingLong(counter -> counter.order));
-    private long made;
+    private long nextOrder;
 
     HeavyHitters(int capacity) {
         this.capacity = capacity;
@@ -66,7 +66,7 @@ final class HeavyHitters<T> {
             counters.remove(least.item);
             taken = least.count;
         }
-        Counter<T> counter = new Counter<>(item, made++, taken + 1, taken);
+        Counter<T> counter = new Counter<>(item, nextOrder++, taken + 1, taken);
         counters.put(item, counter);
         byCount.add(counter);
     }
@@ -84,9 +84,9 @@ final class HeavyHitters<T> {
     static <T> List<Count<T>> top(HeavyHitters<T> one, HeavyHitters<T> other, int limit) {
         List<Count<T>> merged = new ArrayList<>();
         one.counters.values().forEach(counter -> {
-            Counter<T> there = other.counters.get(counter.item);
-            long count = there == null ? other.unseen() : there.count;
-            long error = there == null ? other.unseen() : there.error;
+            Counter<T> otherCounter = other.counters.get(counter.item);
+            long count = otherCounter == null ? other.unseen() : otherCounter.count;
+            long error = otherCounter == null ? other.unseen() : otherCounter.error;
             merged.add(new Count<>(counter.item, counter.count + count, counter.error + error));
         });
         other.counters.values().forEach(counter -> {

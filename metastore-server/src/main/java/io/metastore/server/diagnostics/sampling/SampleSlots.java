@@ -32,10 +32,10 @@ final class SampleSlots<T> {
     /**
      * Must not be called concurrently.
      */
-    void drain(Consumer<T> taker) {
+    void drain(Consumer<T> consumer) {
         for (int slot = 0; slot < slots.length(); slot++) {
             if (slots.getPlain(slot) != null) {
-                taker.accept(slots.getAndSet(slot, null));
+                consumer.accept(slots.getAndSet(slot, null));
             }
         }
     }

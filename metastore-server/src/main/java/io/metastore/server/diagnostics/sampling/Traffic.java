@@ -74,7 +74,7 @@ public final class Traffic {
             left = gap();
         }
 
-        boolean isOver() {
+        boolean hasExpired() {
             if (--left > 0) {
                 return false;
             }
@@ -125,7 +125,7 @@ public final class Traffic {
      * Whether to sample the request that this thread is about to serve.
      */
     public boolean isDue() {
-        return countdown.get().isOver();
+        return countdown.get().hasExpired();
     }
 
     public void range(RangeRequest request, Caller caller) {

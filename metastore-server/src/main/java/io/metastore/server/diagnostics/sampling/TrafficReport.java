@@ -36,9 +36,9 @@ public record TrafficReport(
             }
             double certain = seen;
             double possible = count.count();
-            long less = Math.max(seen, (long) (every * (certain - 2 * Math.sqrt(certain))));
-            long more = (long) Math.ceil(every * (possible + 2 * Math.sqrt(possible) + 2));
-            return new Requests(every * seen, less, more);
+            long lowerBound = Math.max(seen, (long) (every * (certain - 2 * Math.sqrt(certain))));
+            long upperBound = (long) Math.ceil(every * (possible + 2 * Math.sqrt(possible) + 2));
+            return new Requests(every * seen, lowerBound, upperBound);
         }
     }
 

@@ -29,14 +29,14 @@ public final class SlowCalls {
     private static final long UNKNOWN = -1;
 
     private final long thresholdNanos;
-    private final long leastNanos;
+    private final long minThresholdNanos;
     private final SlowApplies applies;
     private final SlowLog log = new SlowLog();
 
     public SlowCalls(SlowThresholds thresholds, SlowApplies applies) {
         Duration least = thresholds.call().compareTo(thresholds.apply()) < 0 ? thresholds.call() : thresholds.apply();
         this.thresholdNanos = thresholds.call().toNanos();
-        this.leastNanos = least.toNanos();
+        this.minThresholdNanos = least.toNanos();
         this.applies = applies;
     }
 
@@ -77,7 +77,7 @@ public final class SlowCalls {
     /** Records a call with a response, whose integer fields are read by number only if the call is logged. */
     public void ended(long since, Call call, long responseBytes, IntToLongFunction responseFields) {
         long took = System.nanoTime() - since;
-        if (took > leastNanos) {
+        if (took > minThresholdNanos) {
             logSlowCall(took, call, responseBytes, responseFields);
         }
     }

@@ -13,10 +13,10 @@ import org.slf4j.spi.LoggingEventBuilder;
  * further, and counts the suppressed ones. Thread-safe.
  */
 final class SlowLog {
-    private static final int LINES_A_SECOND = 20;
+    private static final int LINES_PER_SECOND = 20;
 
     private final AtomicInteger lines = new AtomicInteger();
-    private final LongAdder untold = new LongAdder();
+    private final LongAdder suppressed = new LongAdder();
     private volatile long second = System.nanoTime();
 
     /**
@@ -28,16 +28,16 @@ final class SlowLog {
             second = now;
             lines.set(0);
         }
-        if (lines.incrementAndGet() <= LINES_A_SECOND) {
+        if (lines.incrementAndGet() <= LINES_PER_SECOND) {
             return true;
         }
-        untold.increment();
+        suppressed.increment();
         return false;
     }
 
     /** Logs a warning with these fields, and with the number of lines dropped since the last one. */
     void warn(Logger logger, String message, Map<String, Object> fields) {
-        long count = untold.sumThenReset();
+        long count = suppressed.sumThenReset();
         if (count > 0) {
             fields.put("not-told-before", count);
         }

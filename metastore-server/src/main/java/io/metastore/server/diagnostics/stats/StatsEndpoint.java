@@ -67,9 +67,9 @@ public final class StatsEndpoint implements Reports {
             }
             parsed.requireNoOthers();
             return CompletableFuture.supplyAsync(report, admin)
-                    .thenApply(made -> text
-                            ? new Answer(HttpStatus.OK, "text/plain; charset=utf-8", made.text())
-                            : new Answer(HttpStatus.OK, "application/json", made.json()))
+                    .thenApply(result -> text
+                            ? new Answer(HttpStatus.OK, "text/plain; charset=utf-8", result.text())
+                            : new Answer(HttpStatus.OK, "application/json", result.json()))
                     .exceptionally(failure -> refusal(Status.INTERNAL.withDescription(failure.toString())));
         } catch (EtcdException refused) {
             return CompletableFuture.completedFuture(refusal(refused.error().status()));
@@ -143,7 +143,7 @@ public final class StatsEndpoint implements Reports {
     private static StatsReport hotKeys(TrafficReport report) {
         List<String> columns =
                 List.of("key", "rangeEnd", "requests", "requestsAtLeast", "requestsAtMost", "requestsPerSecond");
-        return aboutSample(report)
+        return sampleSummary(report)
                 .table("reads", columns, rows(report.reads(), report))
                 .table("writes", columns, rows(report.writes(), report));
     }
@@ -160,7 +160,7 @@ public final class StatsEndpoint implements Reports {
     }
 
     private static StatsReport clients(TrafficReport report, boolean connections) {
-        return aboutSample(report)
+        return sampleSummary(report)
                 .table(
                         connections ? "connections" : "clients",
                         List.of(
@@ -180,7 +180,7 @@ public final class StatsEndpoint implements Reports {
                                         .toList());
     }
 
-    private static StatsReport aboutSample(TrafficReport report) {
+    private static StatsReport sampleSummary(TrafficReport report) {
         return new StatsReport()
                 .fact("sampledOneOf", report.every())
                 .fact("seconds", report.time().toSeconds())

@@ -65,7 +65,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             UnaryResponse.send(client, response, null);
         };
         if (request.getLinearizable()) {
-            gate.linearizable(respond, why -> UnaryResponse.send(client, null, why));
+            gate.linearizable(respond, cause -> UnaryResponse.send(client, null, cause));
         } else {
             respond.run();
         }

@@ -65,14 +65,14 @@ public final class Downgrades {
         if (target.isEmpty()) {
             return refused(EtcdError.WRONG_DOWNGRADE_VERSION_FORMAT);
         }
-        CompletableFuture<DowngradeResponse> answer = new CompletableFuture<>();
+        CompletableFuture<DowngradeResponse> result = new CompletableFuture<>();
         gate.linearizable(
                 () -> members.refusalToDowngrade(target.get())
                         .ifPresentOrElse(
-                                error -> answer.completeExceptionally(new EtcdException(error)),
-                                () -> answer.complete(response())),
-                answer::completeExceptionally);
-        return answer;
+                                error -> result.completeExceptionally(new EtcdException(error)),
+                                () -> result.complete(response())),
+                result::completeExceptionally);
+        return result;
     }
 
     private CompletableFuture<DowngradeResponse> agree(Optional<ClusterVersion> target) {

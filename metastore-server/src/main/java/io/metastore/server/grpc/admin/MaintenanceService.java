@@ -140,7 +140,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
                                         .addAllAlarms(state.alarms().active(request.getAlarm()))
                                         .build(),
                                 null),
-                        why -> UnaryResponse.send(client, null, why));
+                        cause -> UnaryResponse.send(client, null, cause));
             case ACTIVATE, DEACTIVATE -> {
                 if (refused(client)) {
                     return;

@@ -37,8 +37,8 @@ final class SnapshotDigest {
         this.appliedIndex = appliedIndex;
         try {
             this.sha256 = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException everyJreHasIt) {
-            throw new IllegalStateException(everyJreHasIt);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
         }
     }
 

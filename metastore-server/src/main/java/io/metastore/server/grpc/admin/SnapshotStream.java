@@ -37,15 +37,15 @@ final class SnapshotStream {
      * Chunks produced at a time. Fewer need too many seeks; more keep the event loop from its other
      * clients for too long.
      */
-    private static final int PARTS_AT_ONCE = 2;
+    private static final int PARTS_PER_READY_CHECK = 2;
     /**
      * Chunks per step, after which other tasks can use the admin thread.
      */
-    private static final int PARTS_A_STEP = 32;
+    private static final int PARTS_PER_STEP = 32;
     /**
      * Chunks between CPU yields. Yielding after each would starve the snapshot on a busy machine.
      */
-    private static final int PARTS_A_YIELD = 4;
+    private static final int PARTS_PER_YIELD = 4;
 
     private final Supplier<Backup> source;
     private final String version;
@@ -98,12 +98,12 @@ final class SnapshotStream {
      */
     void start() {
         client.setOnReadyThreshold(READY_BYTES);
-        client.setOnReadyHandler(this::goOn);
+        client.setOnReadyHandler(this::resumeSending);
         client.setOnCancelHandler(this::cancelled);
-        goOn();
+        resumeSending();
     }
 
-    private void goOn() {
+    private void resumeSending() {
         synchronized (this) {
             if (stepping || finished) {
                 return;
@@ -151,7 +151,7 @@ final class SnapshotStream {
         if (isCancelled) {
             release();
         } else if (client.isReady()) {
-            goOn(); // the transport became ready during this step, or the step yielded to other
+            resumeSending(); // the transport became ready during this step, or the step yielded to other
             // tasks
         }
     }
@@ -172,8 +172,8 @@ final class SnapshotStream {
      */
     @SuppressWarnings("ThreadPriorityCheck") // affects only latency
     private boolean send(Backup open) {
-        for (int part = 0; part < PARTS_A_STEP && left > 0; part++) {
-            boolean isFull = part % PARTS_AT_ONCE == 0 && !client.isReady();
+        for (int part = 0; part < PARTS_PER_STEP && left > 0; part++) {
+            boolean isFull = part % PARTS_PER_READY_CHECK == 0 && !client.isReady();
             if (isFull || client.isCancelled()) {
                 return false;
             }
@@ -190,7 +190,7 @@ final class SnapshotStream {
                 cancelled();
                 return false;
             }
-            if ((part + 1) % PARTS_A_YIELD == 0) {
+            if ((part + 1) % PARTS_PER_YIELD == 0) {
                 Thread.yield();
             }
         }
@@ -215,8 +215,8 @@ final class SnapshotStream {
         try {
             client.onNext(response(blob));
             return true;
-        } catch (OutOfMemoryError outsideOfTheHeap) {
-            LOG.warn("failed to send snapshot: {}", outsideOfTheHeap.getMessage());
+        } catch (OutOfMemoryError outOfDirectMemory) {
+            LOG.warn("failed to send snapshot: {}", outOfDirectMemory.getMessage());
             return false;
         }
     }

@@ -14,22 +14,22 @@ import io.metastore.api.EtcdException;
  */
 public final class AccessCheck implements ServerInterceptor {
     private final Access access;
-    private final boolean handsOn;
+    private final boolean retainsCredentials;
 
     /**
-     * @param handsOn whether the service may need the credentials later: to make calls on the
+     * @param retainsCredentials whether the service may need the credentials later: to make calls on the
      * caller's behalf, or to authorize after a read
      */
-    public AccessCheck(Access access, boolean handsOn) {
+    public AccessCheck(Access access, boolean retainsCredentials) {
         this.access = access;
-        this.handsOn = handsOn;
+        this.retainsCredentials = retainsCredentials;
     }
 
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         MethodDescriptor<Q, R> method = call.getMethodDescriptor();
-        boolean isShort = method.getType() == MethodDescriptor.MethodType.UNARY && !handsOn;
+        boolean isShort = method.getType() == MethodDescriptor.MethodType.UNARY && !retainsCredentials;
         if (isShort && !access.state().enabled()) {
             return next.startCall(call, headers);
         }

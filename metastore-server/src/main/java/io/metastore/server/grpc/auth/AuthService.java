@@ -178,7 +178,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         } catch (RuntimeException refused) {
             return CompletableFuture.failedFuture(refused);
         }
-        return admitted(caller).thenCompose(yes -> hash.get());
+        return admitted(caller).thenCompose(ignored -> hash.get());
     }
 
     @Override
@@ -235,7 +235,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     private <R> void change(AuthChange change, StreamObserver<R> client, Function<ResponseHeader, R> response) {
         Credentials caller = Credentials.current();
         admitted(caller)
-                .thenCompose(yes -> submit(caller, change))
+                .thenCompose(ignored -> submit(caller, change))
                 .thenApply(response)
                 .whenComplete((respond, failure) -> UnaryResponse.send(client, respond, failure));
     }

@@ -108,8 +108,8 @@ public final class LoginBackoff {
         long known = fingerprintOf(user, guess);
         synchronized (this) {
             long now = nanoTime.getAsLong();
-            Long its = addresses.get(from);
-            if (its != null && now - its < RECENT_NANOS && (isUsedUp(its, now) || isUsedUp(users.get(user), now))) {
+            Long addressRefillTime = addresses.get(from);
+            if (addressRefillTime != null && now - addressRefillTime < RECENT_NANOS && (isUsedUp(addressRefillTime, now) || isUsedUp(users.get(user), now))) {
                 return Verdict.TOO_SOON;
             }
             return wrongGuesses.contains(known) ? Verdict.WRONG_AGAIN : Verdict.COMPARE;

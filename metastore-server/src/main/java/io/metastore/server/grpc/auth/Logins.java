@@ -33,16 +33,16 @@ final class Logins {
     /**
      * The maximum number of logins waiting for another login's password check.
      */
-    private static final int MAX_COMPANIONS = 10_000;
+    private static final int MAX_COALESCED_LOGINS = 10_000;
     /**
      * Logins with longer names do not share a password check, because each of many waiters would
      * retain its name.
      */
-    private static final int LONGEST_SHARED_NAME = 1_000;
+    private static final int MAX_COALESCED_NAME_LENGTH = 1_000;
     /**
      * An unauthenticated client can send a 1 MiB name.
      */
-    private static final int LONGEST_LOGGED_NAME = 256;
+    private static final int MAX_LOGGED_NAME_LENGTH = 256;
 
     private final AuthService.Parts parts;
 
@@ -52,7 +52,7 @@ final class Logins {
      */
     private final Map<Guess, CompletableFuture<Boolean>> comparing = new ConcurrentHashMap<>();
 
-    private final Semaphore companions = new Semaphore(MAX_COMPANIONS);
+    private final Semaphore coalescedLogins = new Semaphore(MAX_COALESCED_LOGINS);
 
     Logins(AuthService.Parts parts) {
         this.parts = parts;
@@ -81,7 +81,7 @@ final class Logins {
                 parts.backoff().wrong(from, new Guess(name, password, auth.revision()));
                 LOG.warn(
                         "invalid authentication was requested user={}",
-                        name.substring(0, Math.min(name.length(), LONGEST_LOGGED_NAME)));
+                        name.substring(0, Math.min(name.length(), MAX_LOGGED_NAME_LENGTH)));
                 return CompletableFuture.failedFuture(EtcdError.AUTH_FAILED.exception());
             }
             return issue(name, auth).thenCompose(response -> {
@@ -108,8 +108,8 @@ final class Logins {
         CompletableFuture<Boolean> result = new CompletableFuture<>();
         CompletableFuture<Boolean> inFlight = comparing.putIfAbsent(guess, result);
         if (inFlight != null) {
-            return name.length() <= LONGEST_SHARED_NAME && companions.tryAcquire()
-                    ? inFlight.whenComplete((right, failure) -> companions.release())
+            return name.length() <= MAX_COALESCED_NAME_LENGTH && coalescedLogins.tryAcquire()
+                    ? inFlight.whenComplete((right, failure) -> coalescedLogins.release())
                     : CompletableFuture.failedFuture(EtcdError.TOO_MANY_REQUESTS.exception());
         }
         compare(user, password).whenComplete((right, failure) -> {

@@ -40,10 +40,10 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
         LocalClient self = LocalClient.ofCaller(member);
-        LockWaiter turn = new LockWaiter(self, request.getName());
-        ((ServerCallStreamObserver<CampaignResponse>) client).setOnCancelHandler(turn::cancel);
+        LockWaiter waiter = new LockWaiter(self, request.getName());
+        ((ServerCallStreamObserver<CampaignResponse>) client).setOnCancelHandler(waiter::cancel);
         self.leaseOrNew(request.getLease())
-                .thenCompose(lease -> campaign(self, turn, request, lease))
+                .thenCompose(lease -> campaign(self, waiter, request, lease))
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
@@ -51,29 +51,29 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
      * The response header is from the creation of the candidate's key, not from the moment it wins.
      */
     private static CompletableFuture<CampaignResponse> campaign(
-            LocalClient self, LockWaiter turn, CampaignRequest request, long lease) {
-        ByteString key = turn.keyOf(lease);
-        return self.txn(stand(key, request.getValue(), lease)).thenCompose(stood -> {
+            LocalClient self, LockWaiter waiter, CampaignRequest request, long lease) {
+        ByteString key = waiter.keyOf(lease);
+        return self.txn(campaignTxn(key, request.getValue(), lease)).thenCompose(campaignResult -> {
             LeaderKey.Builder candidate = LeaderKey.newBuilder()
                     .setName(request.getName())
                     .setKey(key)
                     .setLease(lease);
-            if (stood.getSucceeded()) {
-                candidate.setRev(stood.getHeader().getRevision());
+            if (campaignResult.getSucceeded()) {
+                candidate.setRev(campaignResult.getHeader().getRevision());
             } else {
-                candidate.setRev(standing(stood).getCreateRevision());
+                candidate.setRev(existingCandidate(campaignResult).getCreateRevision());
             }
             LeaderKey leader = candidate.build();
-            return revalue(self, stood, leader, request.getValue())
-                    .thenCompose(valued -> await(self, turn, leader))
+            return revalue(self, campaignResult, leader, request.getValue())
+                    .thenCompose(valued -> await(self, waiter, leader))
                     .thenApply(won -> CampaignResponse.newBuilder()
-                            .setHeader(stood.getHeader())
+                            .setHeader(campaignResult.getHeader())
                             .setLeader(leader)
                             .build());
         });
     }
 
-    private static TxnRequest stand(ByteString key, ByteString value, long lease) {
+    private static TxnRequest campaignTxn(ByteString key, ByteString value, long lease) {
         return TxnRequest.newBuilder()
                 .addCompare(created(key, 0))
                 .addSuccess(put(key, value, lease))
@@ -82,36 +82,36 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 .build();
     }
 
-    private static KeyValue standing(TxnResponse stood) {
-        return stood.getResponses(0).getResponseRange().getKvs(0);
+    private static KeyValue existingCandidate(TxnResponse campaignResult) {
+        return campaignResult.getResponses(0).getResponseRange().getKvs(0);
     }
 
     /** A candidate that campaigns again with another value gets the new value. */
     private static CompletableFuture<Void> revalue(
-            LocalClient self, TxnResponse stood, LeaderKey leader, ByteString value) {
-        if (stood.getSucceeded() || standing(stood).getValue().equals(value)) {
+            LocalClient self, TxnResponse campaignResult, LeaderKey leader, ByteString value) {
+        if (campaignResult.getSucceeded() || existingCandidate(campaignResult).getValue().equals(value)) {
             return CompletableFuture.completedFuture(null);
         }
         return proclaim(self, leader, leader.getLease(), value)
                 .<Void>thenApply(proclaimed -> null)
-                .exceptionallyCompose(failure -> withdrawn(self, leader, failure));
+                .exceptionallyCompose(failure -> resignAndFail(self, leader, failure));
     }
 
     /**
      * Withdraws the candidate if its client cancelled, so that it does not block others. After any
      * other failure it keeps its position.
      */
-    private static CompletableFuture<Void> await(LocalClient self, LockWaiter turn, LeaderKey leader) {
-        return turn.await(leader.getRev() - 1)
-                .exceptionallyCompose(failure -> turn.isCancelled()
-                        ? withdrawn(self, leader, failure)
+    private static CompletableFuture<Void> await(LocalClient self, LockWaiter waiter, LeaderKey leader) {
+        return waiter.await(leader.getRev() - 1)
+                .exceptionallyCompose(failure -> waiter.isCancelled()
+                        ? resignAndFail(self, leader, failure)
                         : CompletableFuture.failedFuture(failure));
     }
 
-    private static CompletableFuture<Void> withdrawn(LocalClient self, LeaderKey leader, Throwable why) {
+    private static CompletableFuture<Void> resignAndFail(LocalClient self, LeaderKey leader, Throwable cause) {
         return self.txn(resign(leader))
                 .handle((gone, alsoFailed) -> null)
-                .thenCompose(done -> CompletableFuture.failedFuture(why));
+                .thenCompose(done -> CompletableFuture.failedFuture(cause));
     }
 
     @Override

@@ -33,7 +33,7 @@ final class LocalWatch extends ClientCall.Listener<WatchResponse> {
         /**
          * The watch was terminated by something other than {@link LocalWatch#close}.
          */
-        void ended(StatusRuntimeException why);
+        void ended(StatusRuntimeException cause);
     }
 
     private LocalWatch(ClientCall<WatchRequest, WatchResponse> call, Listener listener) {

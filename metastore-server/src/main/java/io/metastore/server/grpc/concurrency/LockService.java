@@ -37,23 +37,23 @@ public final class LockService extends LockGrpc.LockImplBase {
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> client) {
         LocalClient self = LocalClient.ofCaller(member);
-        LockWaiter turn = new LockWaiter(self, request.getName());
-        ((ServerCallStreamObserver<LockResponse>) client).setOnCancelHandler(turn::cancel);
+        LockWaiter waiter = new LockWaiter(self, request.getName());
+        ((ServerCallStreamObserver<LockResponse>) client).setOnCancelHandler(waiter::cancel);
         self.leaseOrNew(request.getLease())
-                .thenCompose(lease -> lock(self, turn, request.getName(), lease))
+                .thenCompose(lease -> lock(self, waiter, request.getName(), lease))
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
     private static CompletableFuture<LockResponse> lock(
-            LocalClient self, LockWaiter turn, ByteString name, long lease) {
-        ByteString key = turn.keyOf(lease);
+            LocalClient self, LockWaiter waiter, ByteString name, long lease) {
+        ByteString key = waiter.keyOf(lease);
         return self.txn(enqueue(name, key, lease)).thenCompose(queued -> {
-            long mine = createRevision(queued);
+            long ownRevision = createRevision(queued);
             List<KeyValue> owner = queued.getResponses(1).getResponseRange().getKvsList();
-            if (owner.isEmpty() || owner.get(0).getCreateRevision() == mine) {
+            if (owner.isEmpty() || owner.get(0).getCreateRevision() == ownRevision) {
                 return CompletableFuture.completedFuture(response(queued.getHeader(), key));
             }
-            return await(self, turn, key, mine);
+            return await(self, waiter, key, ownRevision);
         });
     }
 
@@ -85,11 +85,11 @@ public final class LockService extends LockGrpc.LockImplBase {
                 : queued.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
     }
 
-    private static CompletableFuture<LockResponse> await(LocalClient self, LockWaiter turn, ByteString key, long mine) {
-        return turn.await(mine - 1)
+    private static CompletableFuture<LockResponse> await(LocalClient self, LockWaiter waiter, ByteString key, long ownRevision) {
+        return waiter.await(ownRevision - 1)
                 .thenCompose(
                         now -> self.range(RangeRequest.newBuilder().setKey(key).build()))
-                .thenCompose(own -> turn.isCancelled()
+                .thenCompose(own -> waiter.isCancelled()
                         ? CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException())
                         : CompletableFuture.completedFuture(own))
                 .exceptionallyCompose(failure -> self.delete(key)

@@ -155,8 +155,8 @@ final class LockWaiter {
         }
 
         @Override
-        public void ended(StatusRuntimeException why) {
-            deleted.completeExceptionally(why);
+        public void ended(StatusRuntimeException cause) {
+            deleted.completeExceptionally(cause);
         }
     }
 }

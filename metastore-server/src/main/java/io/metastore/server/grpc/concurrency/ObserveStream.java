@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * any state -> failure or cancellation: closed
  * </pre>
  *
- * <p>All fields are confined to {@code turn}, which serializes callbacks from all threads. The watch is paused while
+ * <p>All fields are confined to {@code syncContext}, which serializes callbacks from all threads. The watch is paused while
  * the client does not read.
  */
 final class ObserveStream {
@@ -35,34 +35,34 @@ final class ObserveStream {
     private final LocalClient member;
     private final ByteString name;
     private final ServerCallStreamObserver<LeaderResponse> client;
-    private final SynchronizationContext turn;
+    private final SynchronizationContext syncContext;
 
     private @Nullable LocalWatch watch;
     private boolean held;
-    private boolean over;
+    private boolean stopped;
 
     ObserveStream(LocalClient member, ByteString name, ServerCallStreamObserver<LeaderResponse> client) {
         this.member = member;
         this.name = name;
         this.client = client;
-        this.turn = new SynchronizationContext((thread, failure) -> {
+        this.syncContext = new SynchronizationContext((thread, failure) -> {
             LOG.error("observing an election failed", failure);
             client.onError(GrpcErrors.statusOf(failure).asRuntimeException());
         });
     }
 
     void start() {
-        client.setOnCancelHandler(() -> turn.execute(this::stop));
-        client.setOnReadyHandler(() -> turn.execute(this::readOn));
-        turn.execute(this::readLeader);
+        client.setOnCancelHandler(() -> syncContext.execute(this::stop));
+        client.setOnReadyHandler(() -> syncContext.execute(this::resumeReading));
+        syncContext.execute(this::readLeader);
     }
 
     private void readLeader() {
         member.range(LockWaiter.first(name))
-                .whenComplete((found, failure) -> turn.execute(() -> {
+                .whenComplete((found, failure) -> syncContext.execute(() -> {
                     if (failure != null) {
                         end();
-                    } else if (!over) {
+                    } else if (!stopped) {
                         found(found);
                     }
                 }));
@@ -98,7 +98,7 @@ final class ObserveStream {
                 return;
             }
         }
-        readOn();
+        resumeReading();
     }
 
     private void follow(ResponseHeader header, KeyValue leader) {
@@ -117,7 +117,7 @@ final class ObserveStream {
             }
             sendLeader(response.getHeader(), event.getKv());
         }
-        readOn();
+        resumeReading();
     }
 
     private void sendLeader(ResponseHeader header, KeyValue leader) {
@@ -131,10 +131,10 @@ final class ObserveStream {
 
     private void watch(WatchCreateRequest.Builder request, Events events) {
         LocalWatch[] opened = new LocalWatch[1];
-        LocalWatch mine = member.watch(request.build(), new LocalWatch.Listener() {
+        LocalWatch newWatch = member.watch(request.build(), new LocalWatch.Listener() {
             @Override
             public void events(WatchResponse response) {
-                turn.execute(() -> {
+                syncContext.execute(() -> {
                     if (isCurrent(opened[0])) {
                         held = true;
                         events.take(response);
@@ -143,8 +143,8 @@ final class ObserveStream {
             }
 
             @Override
-            public void ended(StatusRuntimeException why) {
-                turn.execute(() -> {
+            public void ended(StatusRuntimeException cause) {
+                syncContext.execute(() -> {
                     if (isCurrent(opened[0])) {
                         end();
                     }
@@ -152,19 +152,19 @@ final class ObserveStream {
             }
         });
         // Watch callbacks run after this task, so they see this assignment.
-        opened[0] = mine;
-        watch = mine;
+        opened[0] = newWatch;
+        watch = newWatch;
         held = false;
     }
 
     private boolean isCurrent(@Nullable LocalWatch one) {
-        return !over && one == watch;
+        return !stopped && one == watch;
     }
 
     /**
      * Requests the next watch response if the previous one was handled and the transport is ready.
      */
-    private void readOn() {
+    private void resumeReading() {
         if (held && watch != null && client.isReady()) {
             held = false;
             watch.next();
@@ -181,14 +181,14 @@ final class ObserveStream {
 
     /** A watch or read that fails ends the stream without an error, as in etcd. */
     private void end() {
-        if (!over) {
+        if (!stopped) {
             stop();
             client.onCompleted();
         }
     }
 
     private void stop() {
-        over = true;
+        stopped = true;
         closeWatch();
     }
 }

@@ -71,7 +71,7 @@ public final class TokenWait implements ServerInterceptor {
      * turn}, because the service requests messages while it starts and they arrive immediately.
      */
     private static final class HeldCall<Q> extends ServerCall.Listener<Q> {
-        private final SynchronizationContext turn = new SynchronizationContext(
+        private final SynchronizationContext syncContext = new SynchronizationContext(
                 (thread, failure) -> LOG.error("call failed after waiting for its token", failure));
 
         // Accessed only by tasks of the serial executor.
@@ -79,28 +79,28 @@ public final class TokenWait implements ServerInterceptor {
         private ServerCall.@Nullable Listener<Q> service;
 
         void start(Supplier<ServerCall.Listener<Q>> begin) {
-            turn.execute(() -> {
-                ServerCall.Listener<Q> begun = begin.get();
-                service = begun;
-                early.forEach(event -> event.accept(begun));
+            syncContext.execute(() -> {
+                ServerCall.Listener<Q> listener = begin.get();
+                service = listener;
+                early.forEach(event -> event.accept(listener));
                 early.clear();
             });
         }
 
         private void dispatch(Consumer<ServerCall.Listener<Q>> event) {
-            turn.execute(() -> {
-                ServerCall.Listener<Q> begun = service;
-                if (begun == null) {
+            syncContext.execute(() -> {
+                ServerCall.Listener<Q> listener = service;
+                if (listener == null) {
                     early.add(event);
                 } else {
-                    event.accept(begun);
+                    event.accept(listener);
                 }
             });
         }
 
         @Override
         public void onMessage(Q request) {
-            dispatch(begun -> begun.onMessage(request));
+            dispatch(listener -> listener.onMessage(request));
         }
 
         @Override

@@ -150,7 +150,7 @@ public final class KvService {
         }
         AuthState auth = access.state();
         if (auth.enabled()) {
-            submitAsked(auth, command, deletion, answer);
+            submitWithAuth(auth, command, deletion, answer);
         } else {
             propose(command, deletion, answer);
         }
@@ -187,7 +187,7 @@ public final class KvService {
      * certain to be denied out of the log. A denied command is checked again after the read gate,
      * because this member may not have applied the grant yet.
      */
-    private void submitAsked(AuthState auth, Command command, double deletion, Answer answer) {
+    private void submitWithAuth(AuthState auth, Command command, double deletion, Answer answer) {
         Command.Asked asked = new Command.Asked(answer.caller(access, auth), command);
         if (refusal(auth, asked) == null || proposer.isTooLarge(asked)) {
             propose(asked, deletion, answer);
@@ -197,11 +197,11 @@ public final class KvService {
                 () -> {
                     try {
                         AuthState now = access.state();
-                        Command again = access.asked(answer.credentials(), command);
-                        EtcdError refusal = again instanceof Command.Asked known ? refusal(now, known) : null;
+                        Command withCaller = access.asked(answer.credentials(), command);
+                        EtcdError refusal = withCaller instanceof Command.Asked known ? refusal(now, known) : null;
                         if (refusal == null || alarms.anyActive()) {
                             // Alarm errors take precedence over permission errors.
-                            propose(again, deletion, answer);
+                            propose(withCaller, deletion, answer);
                         } else {
                             answer.fail(refusal.exception());
                         }
@@ -323,8 +323,8 @@ public final class KvService {
             }
 
             @Override
-            public void failed(Throwable why) {
-                answer.fail(why);
+            public void failed(Throwable cause) {
+                answer.fail(cause);
             }
         });
     }
@@ -379,9 +379,9 @@ public final class KvService {
         }
 
         @Override
-        public void failed(Throwable why) {
+        public void failed(Throwable cause) {
             copies.abort(copiedBytes);
-            answer.fail(why);
+            answer.fail(cause);
         }
     }
 }

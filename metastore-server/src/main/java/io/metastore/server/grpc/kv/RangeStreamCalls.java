@@ -205,7 +205,7 @@ public final class RangeStreamCalls {
                 if (original.getSerializable()) {
                     start.run();
                 } else {
-                    gate.linearizable(start, why -> end(GrpcErrors.statusOf(why)));
+                    gate.linearizable(start, cause -> end(GrpcErrors.statusOf(cause)));
                 }
             } catch (RuntimeException failure) {
                 end(GrpcErrors.statusOf(failure));
@@ -260,22 +260,22 @@ public final class RangeStreamCalls {
                 held = bytes;
                 started = true;
                 if (finished) {
-                    giveBack();
+                    releaseMemory();
                 }
             }
-            goOn();
+            resumeSending();
         }
 
         @Override
         public void onReady() {
-            goOn();
+            resumeSending();
         }
 
         @Override
         public void onComplete() {
             leader.forget(this);
             synchronized (this) {
-                giveBack();
+                releaseMemory();
             }
         }
 
@@ -283,7 +283,7 @@ public final class RangeStreamCalls {
         public void onCancel() {
             leader.forget(this);
             synchronized (this) {
-                giveBack();
+                releaseMemory();
                 if (!finished) {
                     finished = true;
                     counters.handled(Status.Code.CANCELLED.value(), start);
@@ -297,7 +297,7 @@ public final class RangeStreamCalls {
         /**
          * Reads the next chunk if no read is running and the transport is ready.
          */
-        private void goOn() {
+        private void resumeSending() {
             synchronized (this) {
                 if (!started || stepping || finished || !call.isReady()) {
                     return;
@@ -315,8 +315,8 @@ public final class RangeStreamCalls {
             try {
                 RangeQuery original = query;
                 if (original != null) {
-                    RangeChunks begun = parts;
-                    send(begun == null ? begin(original) : begun);
+                    RangeChunks chunks = parts;
+                    send(chunks == null ? begin(original) : chunks);
                 }
             } catch (RuntimeException failure) {
                 end(GrpcErrors.statusOf(failure));
@@ -325,15 +325,15 @@ public final class RangeStreamCalls {
             synchronized (this) {
                 stepping = false;
             }
-            goOn();
+            resumeSending();
         }
 
         private RangeChunks begin(RangeQuery rangeRequest) {
             headerRevision = store.currentRevision();
             RangeQuery pinned = rangeRequest.revision() > 0 ? rangeRequest : rangeRequest.atRevision(headerRevision);
-            RangeChunks begun = new RangeChunks(store, pinned, targetBytes);
-            parts = begun;
-            return begun;
+            RangeChunks chunks = new RangeChunks(store, pinned, targetBytes);
+            parts = chunks;
+            return chunks;
         }
 
         private void send(RangeChunks range) {
@@ -379,12 +379,12 @@ public final class RangeStreamCalls {
             sent += bytes;
             if (queued > held) {
                 budget.charge(queued);
-                giveBack();
+                releaseMemory();
                 held = queued;
             }
         }
 
-        private void giveBack() {
+        private void releaseMemory() {
             if (turn != null) {
                 turn.cancel(false);
             }

@@ -95,7 +95,7 @@ public final class ReadCalls {
          */
         boolean waits;
 
-        private boolean isOver;
+        private boolean finished;
 
         Read(Answer answer) {
             this.answer = answer;
@@ -149,8 +149,8 @@ public final class ReadCalls {
         }
 
         private void end(boolean success) {
-            if (!isOver) {
-                isOver = true;
+            if (!finished) {
+                finished = true;
                 took(success);
             }
         }

@@ -327,12 +327,12 @@ public final class UnaryCalls {
                 close(rejection);
                 return;
             }
-            Answer its = new Answer(call, headers, whole, UnaryCalls.this, counters, start, record);
-            answer = its;
+            Answer newAnswer = new Answer(call, headers, whole, UnaryCalls.this, counters, start, record);
+            answer = newAnswer;
             try {
-                method.accept(message, its);
+                method.accept(message, newAnswer);
             } catch (RuntimeException failure) {
-                its.fail(failure);
+                newAnswer.fail(failure);
             }
         }
 

@@ -29,7 +29,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** Below the 500 ms after which etcd's Go client repeats an unanswered request. */
     private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-    private static final int MAX_UNANSWERED = 512;
+    private static final int MAX_PENDING_RENEWALS = 512;
 
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> client;
     private final LongFunction<CompletableFuture<LeaseKeepAliveResponse>> renew;
@@ -118,7 +118,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (!closed && halfClosed && unanswered == 0) {
             closed = true;
             client.onCompleted();
-        } else if (!closed && !requested && unanswered < MAX_UNANSWERED && client.isReady()) {
+        } else if (!closed && !requested && unanswered < MAX_PENDING_RENEWALS && client.isReady()) {
             requested = true;
             client.request(1);
         }

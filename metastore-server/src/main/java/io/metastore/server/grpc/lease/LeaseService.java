@@ -165,7 +165,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             parts.spaceCheck.accept(command);
             parts.access.requireUser(caller);
             if (command instanceof Command.LeaseGrant) {
-                requireRoomForLease();
+                requireLeaseCapacity();
             }
             return parts.submit.apply(parts.access.asked(caller, command));
         } catch (RuntimeException refusal) {
@@ -177,7 +177,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * Checked before proposing, so members may have different limits. In-flight grants are not
      * counted.
      */
-    private void requireRoomForLease() {
+    private void requireLeaseCapacity() {
         if (parts.count.getAsInt() >= parts.maxLeases) {
             throw Status.RESOURCE_EXHAUSTED
                     .withDescription("too many leases: the limit is " + parts.maxLeases + " (--max-leases)")
@@ -251,10 +251,10 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
-        CompletableFuture<LeaseTimeToLiveResponse> answer = request.getKeys()
+        CompletableFuture<LeaseTimeToLiveResponse> result = request.getKeys()
                 ? timeToLiveWithKeys(request, Credentials.current())
                 : parts.authority.timeToLive(request.getID()).thenApply(known -> timeToLive(request, known));
-        answer.whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+        result.whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
     private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveWithKeys(
@@ -296,13 +296,13 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         Credentials caller = Credentials.current();
         // There may be a million, which take a second to sort.
         readOn(parts.readers, parts.idsByRemaining)
-                .thenCompose(ids -> checked(parts.readers, caller, permit -> refusalToSeeAll(permit, ids))
+                .thenCompose(ids -> checked(parts.readers, caller, permit -> listPermissionError(permit, ids))
                         .thenApply(auth -> leases(ids)))
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
     /** Listing leases takes permission on the keys of every one of them. */
-    private static @Nullable EtcdError refusalToSeeAll(CommandAccess permit, List<Long> ids) {
+    private static @Nullable EtcdError listPermissionError(CommandAccess permit, List<Long> ids) {
         for (long id : ids) {
             EtcdError refusal = permit.refusalToSeeLease(id);
             if (refusal != null) {

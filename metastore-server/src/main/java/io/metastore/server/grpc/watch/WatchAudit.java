@@ -35,7 +35,7 @@ final class WatchAudit {
     /**
      * Identifies the user for each watch, because it may have changed since the stream opened.
      */
-    void asked(WatchCreateRequest request) {
+    void recordRequest(WatchCreateRequest request) {
         AuditRecord create = stream.part("create").request(request);
         auditor.identify(create, credentials);
         pending.add(create);
@@ -44,7 +44,7 @@ final class WatchAudit {
     /**
      * Responses come in request order.
      */
-    void answered(WatchReply reply) {
+    void recordResponse(WatchReply reply) {
         if (reply.isCreated()) {
             AuditRecord create = pending.poll();
             if (create != null) {

@@ -100,10 +100,10 @@ public final class WatchService implements AutoCloseable {
     }
 
     private static ServerCall.Listener<Request<WatchRequest>> refuse(
-            ServerCall<Request<WatchRequest>, EncodedResponse> call, Status why, @Nullable WatchAudit audit) {
-        call.close(why, new Metadata());
+            ServerCall<Request<WatchRequest>, EncodedResponse> call, Status reason, @Nullable WatchAudit audit) {
+        call.close(reason, new Metadata());
         if (audit != null) {
-            audit.closed(why.getCode());
+            audit.closed(reason.getCode());
         }
         return new ServerCall.Listener<>() {};
     }

@@ -148,7 +148,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
             }
             handle(requireNonNull(received.message()), watches);
             readingPaused = true;
-            readOn();
+            resumeReading();
         });
     }
 
@@ -161,7 +161,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         if (!closed && watches != null) {
             eventMemory.releaseIfSent();
             watches.drain();
-            readOn();
+            resumeReading();
         }
     }
 
@@ -181,7 +181,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
         onLane(this::free);
     }
 
-    private void readOn() {
+    private void resumeReading() {
         if (readingPaused && !closed && watches != null && watches.acceptsRequests()) {
             readingPaused = false;
             call.request(1);
@@ -202,7 +202,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
             progressTicks = scheduleProgress(parts.timer());
         }
         if (audit != null) {
-            audit.asked(request);
+            audit.recordRequest(request);
         }
         target.create(request);
     }
@@ -281,7 +281,7 @@ final class WatchStream extends ServerCall.Listener<Request<WatchRequest>> imple
     public void write(WatchReply reply) {
         eventMemory.writing(reply);
         if (audit != null) {
-            audit.answered(reply);
+            audit.recordResponse(reply);
         }
         byte[] header = headers.field(reply.headerRevision());
         if (!reply.maySplit()) {

@@ -138,9 +138,9 @@ public final class EncodedResponse {
             }
             int size = Math.toIntExact(reply.size());
             reply.writeTo(target);
-            ResponseBatch led = reply.batch;
-            if (led != null) {
-                led.follow(size);
+            ResponseBatch replyBatch = reply.batch;
+            if (replyBatch != null) {
+                replyBatch.follow(size);
             }
             reply = null;
             return size;

@@ -53,7 +53,7 @@ public final class GrpcErrors {
         try {
             call.sendMessage(message);
             return true;
-        } catch (OutOfMemoryError outsideOfTheHeap) {
+        } catch (OutOfMemoryError outOfDirectMemory) {
             return false;
         }
     }
@@ -69,13 +69,13 @@ public final class GrpcErrors {
         }
         Throwable cause =
                 failure instanceof RuntimeException && failure.getCause() != null ? failure.getCause() : failure;
-        String what = "failed to read decompressed data";
+        String description = "failed to read decompressed data";
         if (cause instanceof InvalidProtocolBufferException) {
-            what = type == MethodType.UNARY
+            description = type == MethodType.UNARY
                     ? "error unmarshalling request"
                     : "failed to unmarshal the received message";
         }
-        return Status.INTERNAL.withDescription("grpc: %s: %s".formatted(what, cause.getMessage()));
+        return Status.INTERNAL.withDescription("grpc: %s: %s".formatted(description, cause.getMessage()));
     }
 
     private static EtcdError errorOf(RaftException.Refused refused) {

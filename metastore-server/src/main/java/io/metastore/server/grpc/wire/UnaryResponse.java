@@ -16,8 +16,8 @@ public final class UnaryResponse {
             return; // the client is gone
         }
         if (failure != null || response == null) {
-            Throwable why = failure == null ? new IllegalStateException("no answer") : failure;
-            client.onError(GrpcErrors.statusOf(why).asRuntimeException());
+            Throwable cause = failure == null ? new IllegalStateException("no answer") : failure;
+            client.onError(GrpcErrors.statusOf(cause).asRuntimeException());
             return;
         }
         client.onNext(response);

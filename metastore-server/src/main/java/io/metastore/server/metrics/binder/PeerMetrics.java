@@ -52,10 +52,10 @@ public final class PeerMetrics {
                 () -> of(traffic -> true, id -> one("From", id), PeerTraffic::receiveFailures));
     }
 
-    private void bytes(String name, String what, String label, ToLongFunction<PeerTraffic> count) {
+    private void bytes(String name, String direction, String label, ToLongFunction<PeerTraffic> count) {
         metrics.counters(
                 name,
-                "The total number of bytes %s.".formatted(what),
+                "The total number of bytes %s.".formatted(direction),
                 () -> of(traffic -> true, id -> one(label, id), count));
     }
 

@@ -67,7 +67,7 @@ final class ProcessMetrics {
             metrics.gauge(
                     "process_virtual_memory_max_bytes",
                     "Maximum amount of virtual memory available in bytes.",
-                    ProcessMetrics::mostVirtualMemory);
+                    ProcessMetrics::maxVirtualMemory);
         }
         if (Files.isReadable(NETWORK)) {
             metrics.counter(
@@ -112,7 +112,7 @@ final class ProcessMetrics {
         return Double.NaN;
     }
 
-    private static double mostVirtualMemory() {
+    private static double maxVirtualMemory() {
         for (String line : lines(LIMITS)) {
             if (line.startsWith("Max address space")) {
                 String soft =

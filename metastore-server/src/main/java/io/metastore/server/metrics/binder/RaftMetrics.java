@@ -98,7 +98,7 @@ public final class RaftMetrics implements RaftObserver {
 
     @Override
     public void snapshotSending(long member) {
-        sent.begun(member);
+        sent.recordStart(member);
     }
 
     @Override
@@ -108,7 +108,7 @@ public final class RaftMetrics implements RaftObserver {
 
     @Override
     public void snapshotReceiving(long member) {
-        received.begun(member);
+        received.recordStart(member);
     }
 
     @Override
@@ -150,7 +150,7 @@ public final class RaftMetrics implements RaftObserver {
                     Buckets.seconds(0.1, 10));
         }
 
-        void begun(long member) {
+        void recordStart(long member) {
             of(inFlight, member).increment();
             // Export both counters from the first transfer.
             of(successes, member).add(0);

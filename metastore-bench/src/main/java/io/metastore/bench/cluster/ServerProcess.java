@@ -68,6 +68,8 @@ public final class ServerProcess implements AutoCloseable {
         }
         command.addAll(program.extraArguments());
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        // A member without a start-up cache would train one after five minutes, in the middle of a measurement.
+        builder.environment().put("METASTORE_AUTO_TRAIN", "0");
         builder.environment().putAll(program.environment());
         process = builder.start();
         Thread reader = new Thread(this::readOutput, "output-" + program.name());

@@ -1,5 +1,6 @@
 package io.metastore.bench.report;
 
+import io.metastore.bench.cluster.ServerLauncher;
 import io.metastore.bench.measure.Json;
 import io.metastore.bench.scenario.Profile;
 import java.io.IOException;
@@ -66,6 +67,7 @@ final class MicroBenchmarks {
             return;
         }
         Path result = dir.resolve("jmh.json");
+        Path log = dir.resolve("jmh.log");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Djmh.ignoreLock=true",
@@ -73,13 +75,17 @@ final class MicroBenchmarks {
                 "-jar",
                 jar.get().toString()));
         command.addAll(arguments(profile, result));
+        // By default, JMH omits a benchmark that throws and still exits with 0.
+        command.addAll(List.of("-foe", "true"));
         try {
             Process process = new ProcessBuilder(command)
                     .redirectErrorStream(true)
-                    .redirectOutput(dir.resolve("jmh.log").toFile())
+                    .redirectOutput(log.toFile())
                     .start();
             try {
                 if (!process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
+                    // The log is deleted with the work directory.
+                    ServerLauncher.progress(Files.readString(log));
                     recording.put(KEY + "-why", "JMH failed or timed out");
                     return;
                 }
@@ -94,7 +100,8 @@ final class MicroBenchmarks {
             }
             recording.put(KEY, results);
         } catch (IOException e) {
-            recording.put(KEY + "-why", "JMH could not be run: " + e.getMessage());
+            ServerLauncher.progress("JMH could not be run: " + e);
+            recording.put(KEY + "-why", "JMH could not be run");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

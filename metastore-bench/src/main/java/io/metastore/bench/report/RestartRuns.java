@@ -27,7 +27,9 @@ final class RestartRuns {
                 try {
                     recording.addRun(ID, program.name(), run(launcher, program));
                 } catch (IllegalStateException e) {
-                    recording.fail(ID, program.name(), String.valueOf(e.getMessage()));
+                    // The message can quote the server's log, which names its data directory.
+                    String reason = String.valueOf(e.getMessage()).replace(launcher.dir() + "/", "");
+                    recording.fail(ID, program.name(), reason);
                 }
             }
         }

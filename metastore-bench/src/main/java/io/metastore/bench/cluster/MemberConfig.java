@@ -12,11 +12,6 @@ import java.util.stream.Collectors;
  */
 public record MemberConfig(String name, Ports ports, String initialCluster, boolean joins) {
 
-    /** Configures a single-member cluster. */
-    public static MemberConfig alone(Ports ports) {
-        return initialMembers(List.of(ports)).get(0);
-    }
-
     /** Configures the initial members of a cluster. */
     static List<MemberConfig> initialMembers(List<Ports> all) {
         List<String> names = new ArrayList<>();

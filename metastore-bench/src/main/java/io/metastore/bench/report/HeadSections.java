@@ -38,16 +38,10 @@ final class HeadSections {
     static String summary(Recording recording) {
         List<List<String>> rows = new ArrayList<>();
         for (Headline headline : Headline.ALL) {
-            rows.add(List.of(
-                    headline.label(),
-                    MeasureTable.cell(recording, headline.row(), Recording.OURS, headline.figure()),
-                    MeasureTable.cell(recording, headline.row(), Recording.ETCD, headline.figure()),
-                    recording
-                            .ratio(headline.row(), headline.figure())
-                            .map((Spread ratio) -> Numbers.text(ratio))
-                            .orElse("–"),
-                    headline.published(),
-                    headline.timesPublished(recording).map(Numbers::text).orElse("–")));
+            List<String> cells = new ArrayList<>(MeasureTable.cells(
+                    recording, headline.row(), headline.label(), headline.figure(), headline.published()));
+            cells.add(headline.timesPublished(recording).map(Numbers::text).orElse("–"));
+            rows.add(cells);
         }
         return """
                 ## Executive Summary

@@ -1,7 +1,6 @@
 package io.metastore.bench.report;
 
 import io.metastore.bench.measure.Markdown;
-import io.metastore.bench.measure.Numbers;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,8 +34,7 @@ final class JetcdSection {
         rate("w3-jetcd", "Mixed workload, capped, op/s, 30 threads", "w3-capped");
         rate("w4-jetcd", "Events/s, 100 watchers, 1 writer thread", "w4-100");
         rate("w5-jetcd", "Transactions/s, 10 threads", "w5");
-        return Markdown.table(
-                List.of("", "MetaStore", "etcd", "MetaStore / etcd", "best published (Go): memory / RocksDB"), lines);
+        return Markdown.table(MeasureTable.COLUMNS, lines);
     }
 
     /** Adds throughput and p99, beside the result that axfor/MetaStore published for the same workload. */
@@ -46,11 +44,6 @@ final class JetcdSection {
     }
 
     private void line(String row, String label, Figure figure, String published) {
-        lines.add(List.of(
-                label,
-                MeasureTable.cell(recording, row, Recording.OURS, figure),
-                MeasureTable.cell(recording, row, Recording.ETCD, figure),
-                recording.ratio(row, figure).map(Numbers::text).orElse("–"),
-                published));
+        lines.add(MeasureTable.cells(recording, row, label, figure, published));
     }
 }

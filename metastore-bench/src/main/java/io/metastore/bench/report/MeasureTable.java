@@ -8,6 +8,9 @@ import java.util.List;
 
 /** A table for one scenario. Each line shows a figure for both servers, their ratio and the published result. */
 final class MeasureTable {
+    static final List<String> COLUMNS =
+            List.of("", "MetaStore", "etcd", "MetaStore / etcd", "best published (Go): memory / RocksDB");
+
     private static final String NONE = "–";
 
     private final Recording recording;
@@ -24,12 +27,7 @@ final class MeasureTable {
     }
 
     MeasureTable line(String label, Figure figure, String published) {
-        lines.add(List.of(
-                label,
-                cell(recording, row, Recording.OURS, figure),
-                cell(recording, row, Recording.ETCD, figure),
-                recording.ratio(row, figure).map(Numbers::text).orElse("–"),
-                published));
+        lines.add(cells(recording, row, label, figure, published));
         return this;
     }
 
@@ -50,8 +48,17 @@ final class MeasureTable {
     }
 
     String toMarkdown() {
-        return Markdown.table(
-                List.of("", "MetaStore", "etcd", "MetaStore / etcd", "best published (Go): memory / RocksDB"), lines);
+        return Markdown.table(COLUMNS, lines);
+    }
+
+    /** Returns one cell for each of the {@link #COLUMNS}. */
+    static List<String> cells(Recording recording, String row, String label, Figure figure, String published) {
+        return List.of(
+                label,
+                cell(recording, row, Recording.OURS, figure),
+                cell(recording, row, Recording.ETCD, figure),
+                recording.ratio(row, figure).map(Numbers::text).orElse(NONE),
+                published);
     }
 
     /** Formats the figure, or the reason why it is missing. */

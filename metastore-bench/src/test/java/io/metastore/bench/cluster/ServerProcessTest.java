@@ -48,7 +48,7 @@ class ServerProcessTest {
         ServerProgram sleeper =
                 program("echo \"$@\"; echo '{\"msg\":\"ready to serve client requests\"}'; exec sleep 60");
 
-        ServerProcess server = new ServerProcess(sleeper, dir.resolve("a"), MemberConfig.alone(Ports.free()), 1 << 20);
+        ServerProcess server = new ServerProcess(sleeper, dir.resolve("a"), singleMember(), 1 << 20);
         long pid = server.pid();
         try {
             server.awaitReady();
@@ -97,7 +97,7 @@ class ServerProcessTest {
         ServerProgram broken = program("echo 'unknown flag'; exit 2");
 
         try (ServerProcess server =
-                new ServerProcess(broken, dir.resolve("b"), MemberConfig.alone(Ports.free()), 1 << 20)) {
+                new ServerProcess(broken, dir.resolve("b"), singleMember(), 1 << 20)) {
             assertThatThrownBy(server::awaitReady)
                     .hasMessageContaining("did not become ready")
                     .hasMessageContaining("unknown flag");
@@ -107,7 +107,7 @@ class ServerProcessTest {
     @Test
     void unexpectedExitIsLoggedOnce() throws Exception {
         ServerProgram dying = program("echo 'out of memory'; exit 3");
-        ServerProcess server = new ServerProcess(dying, dir.resolve("c"), MemberConfig.alone(Ports.free()), 1 << 20);
+        ServerProcess server = new ServerProcess(dying, dir.resolve("c"), singleMember(), 1 << 20);
         assertThatThrownBy(server::awaitReady).isInstanceOf(IllegalStateException.class);
         while (server.isAlive()) {
             Thread.onSpinWait();
@@ -132,5 +132,9 @@ class ServerProcessTest {
                 .hasMessageContaining("no executable");
         assertThatThrownBy(() -> ServerProgram.of("no-such-program", null, List.of(), List.of()))
                 .hasMessageContaining("--no-such-program");
+    }
+
+    private static MemberConfig singleMember() throws Exception {
+        return MemberConfig.initialMembers(List.of(Ports.free())).get(0);
     }
 }

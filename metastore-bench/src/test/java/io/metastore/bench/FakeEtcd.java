@@ -297,7 +297,7 @@ public final class FakeEtcd implements AutoCloseable {
         return reply.setHeader(header()).build();
     }
 
-    private static <T> void answer(StreamObserver<T> out, T reply) {
+    private static <T> void respond(StreamObserver<T> out, T reply) {
         out.onNext(reply);
         out.onCompleted();
     }
@@ -306,7 +306,7 @@ public final class FakeEtcd implements AutoCloseable {
     private final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
         public void status(StatusRequest request, StreamObserver<StatusResponse> out) {
-            answer(
+            respond(
                     out,
                     StatusResponse.newBuilder()
                             .setHeader(ResponseHeader.newBuilder().setMemberId(1))
@@ -327,7 +327,7 @@ public final class FakeEtcd implements AutoCloseable {
 
         @Override
         public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> out) {
-            answer(out, DefragmentResponse.getDefaultInstance());
+            respond(out, DefragmentResponse.getDefaultInstance());
         }
     }
 
@@ -335,7 +335,7 @@ public final class FakeEtcd implements AutoCloseable {
         @Override
         public void range(RangeRequest request, StreamObserver<RangeResponse> out) {
             synchronized (FakeEtcd.this) {
-                answer(out, FakeEtcd.this.range(request));
+                respond(out, FakeEtcd.this.range(request));
             }
         }
 
@@ -348,7 +348,7 @@ public final class FakeEtcd implements AutoCloseable {
                             .setRangeResponse(RangeResponse.newBuilder().addKvs(kv))
                             .build());
                 }
-                answer(
+                respond(
                         out,
                         RangeStreamResponse.newBuilder()
                                 .setRangeResponse(RangeResponse.newBuilder()
@@ -369,14 +369,14 @@ public final class FakeEtcd implements AutoCloseable {
                 }
                 revision++;
                 FakeEtcd.this.put(request);
-                answer(out, PutResponse.newBuilder().setHeader(header()).build());
+                respond(out, PutResponse.newBuilder().setHeader(header()).build());
             }
         }
 
         @Override
         public void txn(TxnRequest request, StreamObserver<TxnResponse> out) {
             synchronized (FakeEtcd.this) {
-                answer(out, FakeEtcd.this.txn(request));
+                respond(out, FakeEtcd.this.txn(request));
             }
         }
 
@@ -385,7 +385,7 @@ public final class FakeEtcd implements AutoCloseable {
             synchronized (FakeEtcd.this) {
                 boolean existed = state.remove(request.getKey()) != null;
                 revision += existed ? 1 : 0;
-                answer(
+                respond(
                         out,
                         DeleteRangeResponse.newBuilder()
                                 .setHeader(header())
@@ -398,7 +398,7 @@ public final class FakeEtcd implements AutoCloseable {
         public void compact(CompactionRequest request, StreamObserver<CompactionResponse> out) {
             synchronized (FakeEtcd.this) {
                 compacted = request.getRevision();
-                answer(out, CompactionResponse.newBuilder().setHeader(header()).build());
+                respond(out, CompactionResponse.newBuilder().setHeader(header()).build());
             }
         }
     }
@@ -437,7 +437,7 @@ public final class FakeEtcd implements AutoCloseable {
                 while (!leases.add(id)) {
                     id++;
                 }
-                answer(
+                respond(
                         out,
                         LeaseGrantResponse.newBuilder()
                                 .setHeader(header())
@@ -451,7 +451,7 @@ public final class FakeEtcd implements AutoCloseable {
         public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> out) {
             synchronized (FakeEtcd.this) {
                 if (leases.remove(request.getID())) {
-                    answer(
+                    respond(
                             out,
                             LeaseRevokeResponse.newBuilder().setHeader(header()).build());
                 } else {
@@ -468,7 +468,7 @@ public final class FakeEtcd implements AutoCloseable {
                 LeaseLeasesResponse.Builder reply =
                         LeaseLeasesResponse.newBuilder().setHeader(header());
                 leases.forEach(id -> reply.addLeases(LeaseStatus.newBuilder().setID(id)));
-                answer(out, reply.build());
+                respond(out, reply.build());
             }
         }
 
@@ -495,7 +495,7 @@ public final class FakeEtcd implements AutoCloseable {
             synchronized (FakeEtcd.this) {
                 long id = -5 - members.size();
                 members.put(id, request.getPeerURLs(0));
-                answer(
+                respond(
                         out,
                         MemberAddResponse.newBuilder()
                                 .setHeader(header())
@@ -508,7 +508,7 @@ public final class FakeEtcd implements AutoCloseable {
         public void memberRemove(MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> out) {
             synchronized (FakeEtcd.this) {
                 members.remove(request.getID());
-                answer(
+                respond(
                         out,
                         MemberRemoveResponse.newBuilder().setHeader(header()).build());
             }

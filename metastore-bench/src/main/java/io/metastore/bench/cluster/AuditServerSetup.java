@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /** A server with an audit log. Reports how many audit lines were lost. */
 record AuditServerSetup(String name, ServerProgram program) implements ServerSetup {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     static AuditServerSetup of(String name, ServerProgram program, Path log) {
         return new AuditServerSetup(name, program.with("--audit-log=" + log));
@@ -32,7 +32,7 @@ record AuditServerSetup(String name, ServerProgram program) implements ServerSet
 
     static String metrics(ServerProcess server) {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + server.endpoint() + "/metrics"))
-                .timeout(LIMIT)
+                .timeout(TIMEOUT)
                 .build();
         try {
             return HttpClient.newHttpClient()

@@ -6,7 +6,7 @@ import java.time.Duration;
 
 /** A server with auth enabled, called by a user who may access the benchmark's keys only. */
 record AuthServerSetup(String name, ServerProgram program) implements ServerSetup {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** Long enough that no token expires while its server is suspended. */
     private static final Duration TOKEN_TTL = Duration.ofDays(1);
 
@@ -16,6 +16,6 @@ record AuthServerSetup(String name, ServerProgram program) implements ServerSetu
 
     @Override
     public AuthTokens prepare(Loads loads) {
-        return loads.driver().admin(LIMIT).enableAuth(loads.keys().all().key());
+        return loads.driver().admin(TIMEOUT).enableAuth(loads.keys().all().key());
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public final class ServerLauncher implements AutoCloseable {
     private static final int LEADER_ATTEMPTS = 100;
     private static final int LEADER_PAUSE_MILLIS = 100;
-    private static final Duration STATUS_LIMIT = Duration.ofSeconds(10);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
 
     private final LaunchOptions options;
     private final List<ServerProgram> programs;
@@ -164,7 +164,7 @@ public final class ServerLauncher implements AutoCloseable {
     private boolean isLeader(ServerProcess member) {
         try {
             return new Driver(LoadTarget.of(client, member.endpoint(), 1, 0).with(member.access()))
-                    .admin(STATUS_LIMIT)
+                    .admin(STATUS_TIMEOUT)
                     .isLeader();
         } catch (IllegalStateException e) {
             progress("no status from " + member.endpoint() + ": " + e.getMessage());

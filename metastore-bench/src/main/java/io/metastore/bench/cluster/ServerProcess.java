@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 /** A running server process. Its output goes to a file next to its data directory. */
 public final class ServerProcess implements AutoCloseable {
     private static final String READY = "ready to serve client requests";
-    private static final Duration READY_LIMIT = Duration.ofMinutes(5);
-    private static final Duration SIGNAL_LIMIT = Duration.ofSeconds(20);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
     private final ServerProgram program;
     private final Process process;
@@ -99,7 +99,7 @@ public final class ServerProcess implements AutoCloseable {
     /** Waits for the server's ready line. */
     public void awaitReady() {
         try {
-            if (!ready.await(READY_LIMIT.toSeconds(), TimeUnit.SECONDS) || readyNanos == 0) {
+            if (!ready.await(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS) || readyNanos == 0) {
                 throw new IllegalStateException(
                         "%s did not become ready; last output: %s".formatted(program.name(), tail()));
             }
@@ -194,7 +194,7 @@ public final class ServerProcess implements AutoCloseable {
     private void signal(String signal) {
         try {
             Process kill = new ProcessBuilder("kill", signal, Long.toString(pid())).start();
-            if (!kill.waitFor(SIGNAL_LIMIT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
+            if (!kill.waitFor(SIGNAL_TIMEOUT.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
                 String state = process.isAlive() ? "is alive" : "exited with " + process.exitValue();
                 throw new IllegalStateException(String.format(
                         Locale.ROOT,
@@ -236,8 +236,8 @@ public final class ServerProcess implements AutoCloseable {
 
     private void awaitTermination() {
         try {
-            if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-                process.destroyForcibly().waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);
+            if (!process.waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                process.destroyForcibly().waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
         } catch (InterruptedException e) {
             process.destroyForcibly();

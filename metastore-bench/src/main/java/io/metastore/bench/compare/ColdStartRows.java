@@ -43,8 +43,8 @@ final class ColdStartRows implements RowGroup {
             }
             ratios[start] = rates[1][start] / rates[0][start];
         }
-        String what = "first " + options.scaled(row.puts()) + " puts, per second";
-        report.add(new MeasureRow(row.id(), what, Spread.of(rates[0]), Spread.of(rates[1]), null));
+        String label = "first " + options.scaled(row.puts()) + " puts, per second";
+        report.add(new MeasureRow(row.id(), label, Spread.of(rates[0]), Spread.of(rates[1]), null));
         report.add(new MeasureRow(row.id(), "ratio", Spread.of(1), Spread.of(ratios), Goal.atLeast(row.minRatio())));
     }
 

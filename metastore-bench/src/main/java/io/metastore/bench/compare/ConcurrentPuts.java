@@ -26,10 +26,10 @@ record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) 
     static ConcurrentPuts measure(Loads loads, CompareOptions options, Supplier<LoadResult> call) {
         LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), options.window(Timing.LONG)))
                 .orThrow();
-        CompletableFuture<LoadResult> called = CompletableFuture.supplyAsync(call, ConcurrentPuts::onThread);
-        LoadResult meanwhile = loads.putWhile(() -> !called.isDone(), POLL_INTERVAL, IN_FLIGHT);
+        CompletableFuture<LoadResult> callResult = CompletableFuture.supplyAsync(call, ConcurrentPuts::onThread);
+        LoadResult meanwhile = loads.putWhile(() -> !callResult.isDone(), POLL_INTERVAL, IN_FLIGHT);
         try {
-            return new ConcurrentPuts(before, meanwhile, called.join().orThrow());
+            return new ConcurrentPuts(before, meanwhile, callResult.join().orThrow());
         } catch (CompletionException e) {
             throw new IllegalStateException(String.valueOf(e.getMessage()), e);
         }
@@ -49,7 +49,7 @@ record ConcurrentPuts(LoadResult before, LoadResult meanwhile, LoadResult call) 
         return meanwhile.latency().p99Micros() / 1e3;
     }
 
-    double p99Times() {
+    double p99Ratio() {
         return p99MillisMeanwhile() / p99MillisBefore();
     }
 }

@@ -32,24 +32,24 @@ final class ConcurrentPutsTable {
         add("puts/s meanwhile", b -> b.meanwhile().perSecond(), null);
         add("p99 of puts before, ms", ConcurrentPuts::p99MillisBefore, null);
         add("p99 of puts meanwhile, ms", ConcurrentPuts::p99MillisMeanwhile, null);
-        add("p99 meanwhile against before", ConcurrentPuts::p99Times, Goal.atMost(2));
+        add("p99 meanwhile against before", ConcurrentPuts::p99Ratio, Goal.atMost(2));
         add("longest put before, ms", b -> b.before().latency().maxMicros() / 1e3, null);
         add("longest put meanwhile, ms", b -> b.meanwhile().latency().maxMicros() / 1e3, null);
         add("longest time without a successful put, ms", b -> stallMillis(b.meanwhile()), null);
         add("puts failed meanwhile", b -> b.meanwhile().errors(), Goal.atMost(0));
     }
 
-    void add(String what, ToDoubleFunction<ConcurrentPuts> of, @Nullable Goal goal) {
-        report.add(new MeasureRow(id, what, spread(etcd, of), spread(ours, of), goal));
+    void add(String label, ToDoubleFunction<ConcurrentPuts> of, @Nullable Goal goal) {
+        report.add(new MeasureRow(id, label, spread(etcd, of), spread(ours, of), goal));
     }
 
     /** Adds MetaStore's ratio to the baseline in the same pair of measurements. */
-    void addRatio(String what, ToDoubleFunction<ConcurrentPuts> of, Goal goal) {
+    void addRatio(String label, ToDoubleFunction<ConcurrentPuts> of, Goal goal) {
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < ours.size(); i++) {
             ratios.add(of.applyAsDouble(ours.get(i)) / of.applyAsDouble(etcd.get(i)));
         }
-        report.add(new MeasureRow(id, what, Spread.of(1), Spread.of(ratios), goal));
+        report.add(new MeasureRow(id, label, Spread.of(1), Spread.of(ratios), goal));
     }
 
     private static Spread spread(List<ConcurrentPuts> all, ToDoubleFunction<ConcurrentPuts> of) {

@@ -12,8 +12,8 @@ import java.util.Set;
 final class DefragRows implements RowGroup {
     private static final String ID = "defrag-5g";
     private static final int VALUE_BYTES = 1_000;
-    private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
-    private static final Duration LIMIT = Duration.ofMinutes(9);
+    private static final Duration FILL_TIMEOUT = Duration.ofMinutes(30);
+    private static final Duration TIMEOUT = Duration.ofMinutes(9);
     /** Few, because measuring both servers once takes minutes. */
     private static final int MAX_ALTERNATIONS = 3;
 
@@ -32,7 +32,7 @@ final class DefragRows implements RowGroup {
                 table.add(comparison.inTurn(i, loads -> {
                     overwrite(loads);
                     ConcurrentPuts.warmUp(loads, options);
-                    return ConcurrentPuts.measure(loads, options, () -> loads.defragment(LIMIT));
+                    return ConcurrentPuts.measure(loads, options, () -> loads.defragment(TIMEOUT));
                 }));
             }
         }
@@ -42,7 +42,7 @@ final class DefragRows implements RowGroup {
 
     /** Creates as much garbage as there is live data. */
     private static void overwrite(Loads loads) {
-        loads.fill(100, 16, FILL_LIMIT).orThrow();
-        loads.compact(FILL_LIMIT).orThrow();
+        loads.fill(100, 16, FILL_TIMEOUT).orThrow();
+        loads.compact(FILL_TIMEOUT).orThrow();
     }
 }

@@ -48,7 +48,7 @@ final class DisturbedPuts {
                 Spread.of((double) ours.failed),
                 Goal.atMost(0)));
         if (etcd.failed + ours.failed > 0) {
-            report.remark("%s: p99 leaves out the puts that failed, of etcd %s, of ours %s"
+            report.remark("%s: p99 excludes failed puts: etcd %s, MetaStore %s"
                     .formatted(id, etcd.errors, ours.errors));
         }
     }
@@ -57,7 +57,7 @@ final class DisturbedPuts {
         return Spread.of(seconds).median();
     }
 
-    private static MeasureRow row(String id, String what, List<Double> etcd, List<Double> ours, @Nullable Goal goal) {
-        return new MeasureRow(id, what, Spread.of(etcd), Spread.of(ours), goal);
+    private static MeasureRow row(String id, String label, List<Double> etcd, List<Double> ours, @Nullable Goal goal) {
+        return new MeasureRow(id, label, Spread.of(etcd), Spread.of(ours), goal);
     }
 }

@@ -29,7 +29,7 @@ final class FailoverRows implements RowGroup {
     private static final String ID = "three-failover";
     private static final int IN_FLIGHT = 32;
     private static final int BETWEEN_PROBES_MILLIS = 50;
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final KeySpace KEYS = new KeySpace("bench/key/", 10_000);
     private static final int VALUE_BYTES = 256;
     private static final Window ONE = new Window(1, Duration.ZERO, Duration.ofMillis(1));
@@ -78,8 +78,8 @@ final class FailoverRows implements RowGroup {
             launcher.kill(leader);
             long killed = System.nanoTime();
             while (acknowledged.get() == Long.MAX_VALUE) {
-                if (System.nanoTime() - killed > LIMIT.toNanos()) {
-                    throw new IllegalStateException("no put within " + LIMIT.toSeconds() + " s without the leader");
+                if (System.nanoTime() - killed > TIMEOUT.toNanos()) {
+                    throw new IllegalStateException("no put within " + TIMEOUT.toSeconds() + " s without the leader");
                 }
                 for (ServerProcess member : others) {
                     probes.execute(() -> probe(launcher, member, acknowledged));
@@ -103,7 +103,7 @@ final class FailoverRows implements RowGroup {
     private static void awaitTermination(ExecutorService probes) {
         probes.shutdown();
         try {
-            if (!probes.awaitTermination(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+            if (!probes.awaitTermination(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 throw new IllegalStateException("probe puts did not complete");
             }
         } catch (InterruptedException e) {

@@ -79,7 +79,7 @@ final class FootprintRows implements RowGroup {
         void afterLoad() {
             int restMillis = options.scaled(60_000);
             // The first server is idle while the second is under load.
-            List<CompletableFuture<Double>> rested = new ArrayList<>();
+            List<CompletableFuture<Double>> rssAfterIdle = new ArrayList<>();
             for (ServerProcess server : start()) {
                 Loads loads = launcher.loads(server, KEYS, 1_000);
                 overwrite(loads, options.scaled(200_000), 500);
@@ -87,14 +87,14 @@ final class FootprintRows implements RowGroup {
                 loads.fill(100, 4, TIMEOUT).orThrow();
                 loads.range(1_000, reads).orThrow();
                 loads.compact(TIMEOUT).orThrow();
-                rested.add(CompletableFuture.supplyAsync(
+                rssAfterIdle.add(CompletableFuture.supplyAsync(
                         () -> resident(server), CompletableFuture.delayedExecutor(restMillis, TimeUnit.MILLISECONDS)));
             }
             add(
                     AFTER_LOAD,
                     "RSS " + restMillis / 1_000 + " s after heavy load, MiB",
                     Goal.atMost(300),
-                    rested,
+                    rssAfterIdle,
                     Run::join);
         }
 
@@ -142,9 +142,9 @@ final class FootprintRows implements RowGroup {
             return launcher.programs().stream().map(launcher::startFresh).toList();
         }
 
-        private <T> void add(String id, String what, Goal goal, List<T> sides, ToDoubleFunction<T> measure) {
+        private <T> void add(String id, String label, Goal goal, List<T> sides, ToDoubleFunction<T> measure) {
             double[] values = sides.stream().mapToDouble(measure).toArray();
-            report.add(new MeasureRow(id, what, Spread.of(values[0]), Spread.of(values[1]), goal));
+            report.add(new MeasureRow(id, label, Spread.of(values[0]), Spread.of(values[1]), goal));
         }
 
         private static void overwrite(Loads loads, int puts, int inFlight) {

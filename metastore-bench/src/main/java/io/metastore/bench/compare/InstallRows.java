@@ -25,8 +25,8 @@ final class InstallRows implements RowGroup {
     private static final int IN_FLIGHT = 32;
     private static final Duration IDLE = Duration.ofSeconds(10);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
-    private static final Duration LIMIT = Duration.ofMinutes(10);
-    private static final Duration CHANGE_LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
     private static final int SETTLE_SECONDS = 10;
 
     @Override
@@ -64,16 +64,16 @@ final class InstallRows implements RowGroup {
                     .orThrow();
             MemberConfig config = launcher.configureNewMember(cluster);
             long id =
-                    loads.driver().admin(CHANGE_LIMIT).addMember(config.ports().peerUrl());
+                    loads.driver().admin(CHANGE_TIMEOUT).addMember(config.ports().peerUrl());
             ServerProcess added = launcher.startNewMember(program, config);
-            long limit = System.nanoTime() + LIMIT.toNanos();
+            long limit = System.nanoTime() + TIMEOUT.toNanos();
             LoadResult meanwhile = loads.putWhile(
                     () -> !added.isReady() && added.isAlive() && System.nanoTime() < limit, POLL_INTERVAL, IN_FLIGHT);
             added.awaitReady();
             double seconds = added.untilReady().toNanos() / 1e9;
             seen.add(seconds, before, meanwhile);
             ServerLauncher.progress(String.format(Locale.ROOT, "%s added a member in %.1f s", program.name(), seconds));
-            loads.driver().admin(CHANGE_LIMIT).removeMember(id);
+            loads.driver().admin(CHANGE_TIMEOUT).removeMember(id);
             launcher.stop(added);
             launcher.delete(added.dir());
         }

@@ -25,10 +25,10 @@ final class LeaseExpiryRows implements RowGroup {
     private static final Duration IDLE = Duration.ofSeconds(10);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     /** Long enough to grant all leases and measure puts before they expire. */
-    private static final Duration UNTIL_DUE = Duration.ofSeconds(60);
+    private static final Duration TIME_TO_EXPIRY = Duration.ofSeconds(60);
 
-    private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
-    private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @Override
     public List<String> ids() {
@@ -52,11 +52,11 @@ final class LeaseExpiryRows implements RowGroup {
         loads.put(new Window(IN_FLIGHT, Duration.ZERO, options.warmup(Timing.LONG)))
                 .orThrow();
         for (int i = 0; i < options.alternations; i++) {
-            long due = System.nanoTime() + UNTIL_DUE.toNanos();
-            loads.leases().grantDueAt(due, LEASES, UNTIL_DUE).orThrow();
+            long due = System.nanoTime() + TIME_TO_EXPIRY.toNanos();
+            loads.leases().grantDueAt(due, LEASES, TIME_TO_EXPIRY).orThrow();
             LoadResult before = loads.put(new Window(IN_FLIGHT, options.lead(Timing.LONG), IDLE))
                     .orThrow();
-            if (loads.driver().admin(CALL_LIMIT).leaseCount() != LEASES || System.nanoTime() > due) {
+            if (loads.driver().admin(CALL_TIMEOUT).leaseCount() != LEASES || System.nanoTime() > due) {
                 throw new IllegalStateException("leases expired before the measurement started");
             }
             loads.putWhile(() -> System.nanoTime() < due, Duration.ofMillis(1), 1);
@@ -65,12 +65,12 @@ final class LeaseExpiryRows implements RowGroup {
             LoadResult meanwhile = loads.putWhile(
                     () -> {
                         long now = System.nanoTime();
-                        allRevokedNanos[0] = loads.driver().admin(CALL_LIMIT).leaseCount() == 0 ? now : 0;
-                        return allRevokedNanos[0] == 0 && now - due < LIMIT.toNanos();
+                        allRevokedNanos[0] = loads.driver().admin(CALL_TIMEOUT).leaseCount() == 0 ? now : 0;
+                        return allRevokedNanos[0] == 0 && now - due < TIMEOUT.toNanos();
                     },
                     POLL_INTERVAL,
                     IN_FLIGHT);
-            if (allRevokedNanos[0] == 0 && System.nanoTime() - due < LIMIT.toNanos()) {
+            if (allRevokedNanos[0] == 0 && System.nanoTime() - due < TIMEOUT.toNanos()) {
                 throw new IllegalStateException(
                         "the puts on %s stopped early: %s".formatted(program.name(), meanwhile.errorTexts()));
             }
@@ -79,7 +79,7 @@ final class LeaseExpiryRows implements RowGroup {
             if (allRevokedNanos[0] == 0) {
                 report.remark(String.format(
                         Locale.ROOT,
-                        "%s: %s still had leases after %.0f s of round %d, which counts as that long and was its last",
+                        "%s: %s still had leases after %.0f s of round %d; recording that time and skipping further rounds",
                         ID,
                         program.name(),
                         seconds,

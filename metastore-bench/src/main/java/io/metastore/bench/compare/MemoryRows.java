@@ -47,7 +47,7 @@ final class MemoryRows implements RowGroup {
         report.add(row("peak resident, MiB", peak, null));
     }
 
-    private static MeasureRow row(String what, List<Double> values, @org.jspecify.annotations.Nullable Goal goal) {
-        return new MeasureRow(ID, what, Spread.of(values.get(0)), Spread.of(values.get(1)), goal);
+    private static MeasureRow row(String label, List<Double> values, @org.jspecify.annotations.Nullable Goal goal) {
+        return new MeasureRow(ID, label, Spread.of(values.get(0)), Spread.of(values.get(1)), goal);
     }
 }

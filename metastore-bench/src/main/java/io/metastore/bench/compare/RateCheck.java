@@ -59,7 +59,7 @@ final class RateCheck {
             }
             low.add(found);
         }
-        return "ours is %s of etcd's, below %s each time".formatted(low, MIN_RATIO);
+        return "the throughput ratios to etcd, %s, are all below %s".formatted(low, MIN_RATIO);
     }
 
     private double ratio(String workload, PrintWriter out) {

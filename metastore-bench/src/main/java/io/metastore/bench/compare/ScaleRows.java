@@ -58,8 +58,8 @@ final class ScaleRows implements RowGroup {
                 RESIDENT, Goal.atMost(1536),
                 RESTART_READY, Goal.atMost(3),
                 RESTART_GET, Goal.atMost(3));
-        etcd.forEach((what, spread) ->
-                report.add(new MeasureRow(ID, what, spread, ours.getOrDefault(what, Spread.NONE), goals.get(what))));
+        etcd.forEach((label, spread) ->
+                report.add(new MeasureRow(ID, label, spread, ours.getOrDefault(label, Spread.NONE), goals.get(label))));
     }
 
     private static Map<String, Spread> measure(ServerLauncher launcher, CompareOptions options, ServerProgram program) {
@@ -83,14 +83,14 @@ final class ScaleRows implements RowGroup {
         List<Double> firstGet = new ArrayList<>();
         List<Double> resident = new ArrayList<>();
         for (int i = 0; i < RESTARTS; i++) {
-            ServerProcess again = launcher.restart(large);
-            ready.add(again.untilReady().toNanos() / 1e9);
-            LoadResult get = launcher.loads(again, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES)
+            ServerProcess restarted = launcher.restart(large);
+            ready.add(restarted.untilReady().toNanos() / 1e9);
+            LoadResult get = launcher.loads(restarted, new KeySpace("bench/key/", FEW_KEYS), VALUE_BYTES)
                     .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
                     .orThrow();
-            firstGet.add((System.nanoTime() - again.startNanos()) / 1e9);
+            firstGet.add((System.nanoTime() - restarted.startNanos()) / 1e9);
             resident.add(get.serverMemory().residentMebibytes());
-            launcher.stop(again);
+            launcher.stop(restarted);
         }
         found.put(RESTART_READY, Spread.of(ready));
         found.put(RESTART_GET, Spread.of(firstGet));

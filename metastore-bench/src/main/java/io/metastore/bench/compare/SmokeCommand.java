@@ -72,10 +72,10 @@ public final class SmokeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         PrintWriter out = spec.commandLine().getOut();
         ServerProgram program;
-        Optional<ServerProgram> real;
+        Optional<ServerProgram> etcdProgram;
         try {
             program = ServerProgram.of("metastore", metastore, ServerProgram.BUILT, metastoreArguments);
-            real = Optional.ofNullable(etcd)
+            etcdProgram = Optional.ofNullable(etcd)
                     .map(binary -> new ServerProgram("etcd", binary.toAbsolutePath(), List.of()));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
@@ -89,8 +89,8 @@ public final class SmokeCommand implements Callable<Integer> {
                 out.println(text);
                 out.flush();
             }
-            if (real.isPresent()) {
-                new RateCheck(ServerUnderTest.leaderOf(launcher.startCluster(real.get(), 1), launcher), server)
+            if (etcdProgram.isPresent()) {
+                new RateCheck(ServerUnderTest.leaderOf(launcher.startCluster(etcdProgram.get(), 1), launcher), server)
                         .run(outcome, out);
             }
         } catch (IllegalStateException e) {

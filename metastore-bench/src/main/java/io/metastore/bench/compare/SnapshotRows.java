@@ -16,7 +16,7 @@ import java.util.Set;
 final class SnapshotRows implements RowGroup {
     private static final String ID = "snapshot-1g";
     private static final int VALUE_BYTES = 1_000;
-    private static final Duration LIMIT = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     @Override
     public List<String> ids() {
@@ -38,7 +38,7 @@ final class SnapshotRows implements RowGroup {
             comparison.inTurn(0, loads -> ConcurrentPuts.warmUp(loads, options));
             for (int i = 0; i < options.alternations; i++) {
                 List<LoadResult> alone = comparison.inTurn(
-                        i, loads -> loads.withLoop(reader).snapshot(LIMIT).orThrow());
+                        i, loads -> loads.withLoop(reader).snapshot(TIMEOUT).orThrow());
                 double etcd = alone.get(0).megabytesPerSecond();
                 double ours = alone.get(1).megabytesPerSecond();
                 etcdAlone.add(etcd);
@@ -47,7 +47,7 @@ final class SnapshotRows implements RowGroup {
                 table.add(comparison.inTurn(
                         i,
                         loads -> ConcurrentPuts.measure(
-                                loads, options, () -> loads.withLoop(reader).snapshot(LIMIT))));
+                                loads, options, () -> loads.withLoop(reader).snapshot(TIMEOUT))));
             }
         }
         report.add(new MeasureRow(ID, "snapshot alone, MB/s", Spread.of(etcdAlone), Spread.of(oursAlone), null));

@@ -57,14 +57,14 @@ final class SummaryTables {
     private static String applications(List<WindowRow> rows) {
         List<List<String>> lines = new ArrayList<>();
         pivot(rows, Scenarios.APPLICATION).forEach((name, clients) -> {
-            WindowRow stock = clients.get("jetcd");
+            WindowRow jetcd = clients.get("jetcd");
             WindowRow own = clients.get("own");
             lines.add(List.of(
                     name,
-                    ratio(stock),
+                    ratio(jetcd),
                     ratio(own),
-                    both(stock, LoadResult::perSecond),
-                    both(stock, LoadResult::serverMicrosPerOperation)));
+                    both(jetcd, LoadResult::perSecond),
+                    both(jetcd, LoadResult::serverMicrosPerOperation)));
         });
         String sides = " (jetcd), " + rows.get(0).names().first() + " / MetaStore";
         return section(

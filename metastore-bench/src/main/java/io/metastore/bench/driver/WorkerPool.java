@@ -25,7 +25,7 @@ public final class WorkerPool {
     private final EtcdClient client;
     private final Plan plan;
     private final Pace pace;
-    private final CountDownLatch working;
+    private final CountDownLatch activeWorkers;
     private final Recorder recorder = new Recorder();
     private @Nullable Progress progress;
     private BooleanSupplier condition = () -> true;
@@ -44,7 +44,7 @@ public final class WorkerPool {
         this.pace = plan.openLoop()
                 ? new OpenLoop(this, plan.perSecond(), plan.operations())
                 : new ClosedLoop(this, plan.endsByTime() ? Long.MAX_VALUE : plan.operationsPerWorker());
-        this.working = new CountDownLatch(plan.workers());
+        this.activeWorkers = new CountDownLatch(plan.workers());
     }
 
     /** Shows progress and records a timeline. */
@@ -87,7 +87,7 @@ public final class WorkerPool {
         if (drain != null) {
             drain.run();
         }
-        long nanos = (drain == null && working.getCount() == 0 ? endNanos : System.nanoTime()) - startNanos;
+        long nanos = (drain == null && activeWorkers.getCount() == 0 ? endNanos : System.nanoTime()) - startNanos;
         CpuSample.Use cpu = before.until(target.sample()).withNanos(nanos);
         if (lost > 0) {
             failures.add(lost + " of " + plan.workers() + " workers lost their connection");
@@ -109,7 +109,7 @@ public final class WorkerPool {
                 failures.add("not done within " + plan.time().toSeconds() + " s");
             }
             if (!await(GRACE, timeline)) {
-                failures.add(working.getCount() + " calls without a response");
+                failures.add(activeWorkers.getCount() + " calls without a response");
             }
         }
         return failures;
@@ -119,7 +119,7 @@ public final class WorkerPool {
     private boolean await(Duration timeout, Timeline timeline) {
         long deadline = System.nanoTime() + timeout.toNanos();
         try {
-            while (!working.await(
+            while (!activeWorkers.await(
                     Math.min(deadline - System.nanoTime(), pollInterval.toNanos()), TimeUnit.NANOSECONDS)) {
                 if (deadline - System.nanoTime() <= 0) {
                     return false;
@@ -178,7 +178,7 @@ public final class WorkerPool {
 
     void workerDone() {
         endNanos = System.nanoTime();
-        working.countDown();
+        activeWorkers.countDown();
     }
 
     void schedule(Runnable task, long delayNanos) {

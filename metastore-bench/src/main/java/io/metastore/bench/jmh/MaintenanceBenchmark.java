@@ -48,7 +48,7 @@ public class MaintenanceBenchmark extends Measured {
         @Setup(Level.Trial)
         public void check(ThreadParams threads) {
             if (threads.getThreadCount() > 1) {
-                throw new IllegalStateException("one thread only: a later compaction of another refuses this one's");
+                throw new IllegalStateException("use one thread: concurrent compactions make each other fail");
             }
         }
 

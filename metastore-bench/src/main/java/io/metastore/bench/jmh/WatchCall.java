@@ -65,7 +65,7 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
     WatchResponse event() throws InterruptedException {
         WatchResponse response = take();
         if (response.getEventsCount() != 1) {
-            throw new IllegalStateException("not the one event: " + response);
+            throw new IllegalStateException("expected exactly one event: " + response);
         }
         return response;
     }
@@ -94,9 +94,9 @@ final class WatchCall implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     @Override
-    public void onError(Throwable why) {
+    public void onError(Throwable cause) {
         responses.add(() -> {
-            throw new IllegalStateException("the watch failed", why);
+            throw new IllegalStateException("the watch failed", cause);
         });
     }
 

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         scope = ScopeType.INHERIT)
 public final class LoadCommand {
-    private static final Duration FILL_LIMIT = Duration.ofHours(1);
+    private static final Duration FILL_TIMEOUT = Duration.ofHours(1);
     private static final int FILL_IN_FLIGHT = 16;
 
     @Spec
@@ -99,7 +99,7 @@ public final class LoadCommand {
             @Option(names = "--batch", defaultValue = "100", description = "puts per transaction (${DEFAULT-VALUE})")
                     int batch) {
         options.fill = false;
-        return run(options, loads -> loads.fill(batch, options.inFlight, FILL_LIMIT));
+        return run(options, loads -> loads.fill(batch, options.inFlight, FILL_TIMEOUT));
     }
 
     @Command(description = "leases: granted and revoked, or kept alive")
@@ -124,7 +124,7 @@ public final class LoadCommand {
         try (LoadTarget target = options.target()) {
             Loads loads = options.loads(target);
             if (options.fill) {
-                LoadResult filled = loads.fill(100, FILL_IN_FLIGHT, FILL_LIMIT);
+                LoadResult filled = loads.fill(100, FILL_IN_FLIGHT, FILL_TIMEOUT);
                 if (filled.errors() > 0) {
                     out.print(filled.toText());
                     return 1;

@@ -91,7 +91,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
     }
 
     private LoadResult gets(String name, Request.RangeOption option, Window window) {
-        ResponseCheck check = holds(1);
+        ResponseCheck check = expectKeyValues(1);
         return measure(
                 name,
                 window,
@@ -131,7 +131,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
         if (pageKeys < 1 || pageKeys > keys.count()) {
             throw new IllegalArgumentException("a page must have 1 to " + keys.count() + " keys, not " + pageKeys);
         }
-        ResponseCheck check = holds(pageKeys);
+        ResponseCheck check = expectKeyValues(pageKeys);
         return measure("range", window, () -> {
             int first = random(keys.count() - pageKeys + 1);
             return Call.of(
@@ -286,7 +286,7 @@ public record Loads(Driver driver, KeySpace keys, Values values) {
     }
 
     /** Other clients may have written the values, so only their size is known. */
-    private ResponseCheck holds(long keyValues) {
+    private ResponseCheck expectKeyValues(long keyValues) {
         return ResponseCheck.minBytes(keyValues * (keys.keyBytes() + values.valueBytes()));
     }
 

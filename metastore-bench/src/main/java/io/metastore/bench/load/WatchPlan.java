@@ -10,7 +10,7 @@ public record WatchPlan(int watchers, int prefixes, int streams, int valueBytes)
         if (watchers < 1 || prefixes < 1 || streams < 1 || streams > watchers || watchers % prefixes != 0) {
             throw new IllegalArgumentException(String.format(
                     Locale.ROOT,
-                    "%d watchers on %d prefixes over %d streams: watchers must be a multiple of prefixes, streams not more",
+                    "%d watchers on %d prefixes over %d streams: watchers must be a multiple of prefixes, and streams must not exceed watchers",
                     watchers,
                     prefixes,
                     streams));

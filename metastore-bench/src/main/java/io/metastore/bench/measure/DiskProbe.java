@@ -11,7 +11,7 @@ import org.HdrHistogram.Histogram;
 
 /** Measures the latency of appending 4 KiB to a file and fsyncing it. */
 public final class DiskProbe {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration MAX_DURATION = Duration.ofSeconds(10);
 
     private DiskProbe() {}
 
@@ -20,7 +20,7 @@ public final class DiskProbe {
         Path file = Files.createTempFile(dir, "fdatasync", ".probe");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             ByteBuffer block = ByteBuffer.allocateDirect(4096);
-            long end = System.nanoTime() + LIMIT.toNanos();
+            long end = System.nanoTime() + MAX_DURATION.toNanos();
             for (int i = 0; i < writes && System.nanoTime() < end; i++) {
                 long start = System.nanoTime();
                 block.clear();

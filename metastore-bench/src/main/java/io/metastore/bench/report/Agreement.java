@@ -36,26 +36,26 @@ final class Agreement {
 
     /** Renders the common rows, largest difference first, and lists the rows that only one report has. */
     static String of(Recording earlier, Recording later) {
-        Map<String, Comparison> alone = new LinkedHashMap<>();
-        Comparisons.rates(earlier).forEach(rate -> alone.put(rate.row(), rate));
+        Map<String, Comparison> unmatched = new LinkedHashMap<>();
+        Comparisons.rates(earlier).forEach(rate -> unmatched.put(rate.row(), rate));
         List<Pair> pairs = new ArrayList<>();
         for (Comparison rate : Comparisons.rates(later)) {
-            Comparison before = alone.remove(rate.row());
+            Comparison before = unmatched.remove(rate.row());
             if (before == null) {
-                alone.put(rate.row(), rate);
+                unmatched.put(rate.row(), rate);
             } else {
                 pairs.add(new Pair(before, rate));
             }
         }
         pairs.sort(Comparator.comparingDouble(Pair::distance).reversed());
-        long near = pairs.stream()
+        long withinTolerance = pairs.stream()
                 .filter(pair -> pair.distance() <= TOLERANCE_PERCENT)
                 .count();
         return Markdown.table(
                         List.of("row", "ratio before", "ratio now", "difference"),
                         pairs.stream().map(Pair::cells).toList())
                 + String.format(
-                        Locale.ROOT, "\n%d of %d ratios are within %d %%\n", near, pairs.size(), TOLERANCE_PERCENT)
-                + (alone.isEmpty() ? "" : "In one run only: " + String.join(", ", alone.keySet()) + "\n");
+                        Locale.ROOT, "\n%d of %d ratios are within %d %%\n", withinTolerance, pairs.size(), TOLERANCE_PERCENT)
+                + (unmatched.isEmpty() ? "" : "In one run only: " + String.join(", ", unmatched.keySet()) + "\n");
     }
 }

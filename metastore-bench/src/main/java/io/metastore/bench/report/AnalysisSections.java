@@ -24,9 +24,9 @@ final class AnalysisSections {
     }
 
     private static String strengths(Recording recording) {
-        List<String> throughput = named(Comparisons.rates(recording), true);
-        List<String> latency = named(Comparisons.of(recording, Figure.P99_MICROS), false);
-        List<String> cpu = named(Comparisons.of(recording, Figure.SERVER_CPU_MICROS), false);
+        List<String> throughput = listRatios(Comparisons.rates(recording), true);
+        List<String> latency = listRatios(Comparisons.of(recording, Figure.P99_MICROS), false);
+        List<String> cpu = listRatios(Comparisons.of(recording, Figure.SERVER_CPU_MICROS), false);
         return "1. **Throughput**, MetaStore / etcd, where it is above 1\n"
                 + nested(throughput)
                 + "\n2. **Latency**, P99 of MetaStore / etcd, where it is below 1\n"
@@ -36,8 +36,8 @@ final class AnalysisSections {
     }
 
     private static String areas(Recording recording) {
-        List<String> throughput = named(Comparisons.rates(recording), false);
-        List<String> latency = named(Comparisons.of(recording, Figure.P99_MICROS), true);
+        List<String> throughput = listRatios(Comparisons.rates(recording), false);
+        List<String> latency = listRatios(Comparisons.of(recording, Figure.P99_MICROS), true);
         Optional<Spread> memory = recording.ratio("w2", Figure.RESIDENT_MIB);
         return "1. **Throughput**, MetaStore / etcd, where it is below 1\n"
                 + nested(throughput)
@@ -48,7 +48,7 @@ final class AnalysisSections {
                         memory.map((Spread ratio) -> Numbers.text(ratio)).orElse("not measured on both servers")));
     }
 
-    private static List<String> named(List<Comparisons.Comparison> all, boolean above) {
+    private static List<String> listRatios(List<Comparisons.Comparison> all, boolean above) {
         Comparator<Comparisons.Comparison> byRatio =
                 Comparator.comparingDouble(comparison -> comparison.ratio().median());
         List<Comparisons.Comparison> chosen = all.stream()

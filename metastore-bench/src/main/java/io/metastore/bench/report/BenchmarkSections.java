@@ -94,7 +94,7 @@ final class BenchmarkSections {
     private static void parallelRow(
             Recording recording, List<List<String>> rows, String title, String row, String sequential) {
         for (String server : BOTH) {
-            double alone =
+            double sequentialRate =
                     recording.median(sequential, server, Figure.PER_SECOND).orElse(0.0);
             rows.add(List.of(
                     server.equals(Recording.OURS) ? title : "",
@@ -102,8 +102,8 @@ final class BenchmarkSections {
                     MeasureTable.cell(recording, row, server, Figure.PER_SECOND),
                     recording
                             .median(row, server, Figure.PER_SECOND)
-                            .filter(rate -> alone > 0)
-                            .map(rate -> Numbers.text(rate / alone))
+                            .filter(rate -> sequentialRate > 0)
+                            .map(rate -> Numbers.text(rate / sequentialRate))
                             .orElse("–"),
                     MeasureTable.cell(recording, row, server, Figure.P99_MICROS.times(1e-3))));
         }
@@ -149,8 +149,8 @@ final class BenchmarkSections {
                 + Markdown.table(curveColumns("Clients", List.of("txn")), others);
     }
 
-    private static List<String> curveColumns(String what, List<String> operations) {
-        List<String> columns = new ArrayList<>(List.of(what));
+    private static List<String> curveColumns(String label, List<String> operations) {
+        List<String> columns = new ArrayList<>(List.of(label));
         for (String operation : operations) {
             columns.addAll(List.of(
                     operation.toUpperCase(Locale.ROOT) + " Throughput, MetaStore",

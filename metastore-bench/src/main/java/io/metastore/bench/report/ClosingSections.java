@@ -161,11 +161,11 @@ final class ClosingSections {
             for (String server : List.of(Recording.OURS, Recording.ETCD)) {
                 recording
                         .failure(row, server)
-                        .ifPresent(why -> lines.append("- `%s` on %s: %s\n".formatted(row, server, why)));
+                        .ifPresent(reason -> lines.append("- `%s` on %s: %s\n".formatted(row, server, reason)));
                 recording
                         .earlierFailure(row, server)
-                        .ifPresent(why ->
-                                lines.append("- `%s` on %s, in an earlier attempt: %s\n".formatted(row, server, why)));
+                        .ifPresent(reason ->
+                                lines.append("- `%s` on %s, in an earlier attempt: %s\n".formatted(row, server, reason)));
             }
         }
         return lines.toString();

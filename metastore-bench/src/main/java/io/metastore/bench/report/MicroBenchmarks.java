@@ -18,7 +18,7 @@ final class MicroBenchmarks {
     static final Path JAR = Path.of("target", "benchmarks.jar");
 
     static final String KEY = "jmh";
-    private static final long LIMIT_MINUTES = 20;
+    private static final long TIMEOUT_MINUTES = 20;
     /** Maps each report row to the equivalent JMH benchmark. */
     private static final Map<String, String> BENCHMARKS = Map.of(
             "put", "KvBenchmark.put",
@@ -83,7 +83,7 @@ final class MicroBenchmarks {
                     .redirectOutput(log.toFile())
                     .start();
             try {
-                if (!process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
+                if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES) || process.exitValue() != 0) {
                     // The log is deleted with the work directory.
                     ServerLauncher.progress(Files.readString(log));
                     recording.put(KEY + "-why", "JMH failed or timed out");

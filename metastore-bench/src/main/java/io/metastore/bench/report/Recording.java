@@ -73,22 +73,22 @@ final class Recording {
         }
     }
 
-    void fail(String row, String server, String why) {
-        row(row).put("why-" + server, why);
+    void fail(String row, String server, String reason) {
+        row(row).put("why-" + server, reason);
     }
 
     /** Drops the row's rounds before it is measured again. A failure stays on record. */
     void reset(String row) {
         row(row).remove("why");
         for (String server : List.of(OURS, ETCD)) {
-            failure(row, server).ifPresent(why -> row(row).put("earlier-" + server, why));
+            failure(row, server).ifPresent(reason -> row(row).put("earlier-" + server, reason));
             row(row).remove("why-" + server);
             row(row).remove(server);
         }
     }
 
-    void skip(String row, String why) {
-        row(row).put("why", why);
+    void skip(String row, String reason) {
+        row(row).put("why", reason);
     }
 
     void put(String key, Object value) {
@@ -215,8 +215,8 @@ final class Recording {
         if (!has(server)) {
             return server.equals(ETCD) ? "no etcd was given" : "no " + server + " was measured";
         }
-        Object why = row(row).getOrDefault("why-" + server, row(row).get("why"));
-        return why == null ? "this run did not record it" : why.toString();
+        Object reason = row(row).getOrDefault("why-" + server, row(row).get("why"));
+        return reason == null ? "this run did not record it" : reason.toString();
     }
 
     Optional<Double> resource(String server, String when, String name) {
@@ -230,7 +230,7 @@ final class Recording {
         for (String server : List.of(ETCD, OURS)) {
             spread(row, server, Figure.PER_SECOND)
                     .ifPresent(rate -> line.append(String.format(Locale.ROOT, " | %s %.0f/s", server, rate.median())));
-            failure(row, server).ifPresent(why -> line.append(" | %s: %s".formatted(server, why)));
+            failure(row, server).ifPresent(reason -> line.append(" | %s: %s".formatted(server, reason)));
         }
         ratio(row, Figure.PER_SECOND)
                 .ifPresent(ratio -> line.append(" | ratio ").append(ratio));

@@ -92,10 +92,10 @@ final class ReportOptions {
             throw new IllegalArgumentException("--quick and --full cannot be combined");
         }
         if (endpoint != null && (etcd != null || metastore != null)) {
-            throw new IllegalArgumentException("--endpoint is measured alone: without --etcd and --metastore");
+            throw new IllegalArgumentException("--endpoint cannot be combined with --etcd or --metastore");
         }
         if (repeatSeconds != null && (repeatSeconds < 0 || repeatSeconds > 86_400)) {
-            throw new IllegalArgumentException("--repeat-seconds from 0 to 86400, not " + repeatSeconds);
+            throw new IllegalArgumentException("--repeat-seconds must be 0 to 86400, not " + repeatSeconds);
         }
         if (resume && from != null) {
             throw new IllegalArgumentException("--resume and --from cannot be combined");
@@ -109,7 +109,7 @@ final class ReportOptions {
             }
         }
         if (!out.toString().endsWith(".md")) {
-            throw new IllegalArgumentException("the report is markdown: --out=NAME.md, not " + out);
+            throw new IllegalArgumentException("--out must name a .md file, not " + out);
         }
     }
 

@@ -107,7 +107,7 @@ final class ReportRows {
         });
         int before = recording.runs(row.id(), Recording.OURS).size();
         for (int round = before; round < before + row.rounds(); round++) {
-            attempt(round, row, recording, server -> recording.addRun(row.id(), server.name(), observed(server, row)));
+            attempt(round, row, recording, server -> recording.addRun(row.id(), server.name(), measureRound(server, row)));
         }
     }
 
@@ -124,7 +124,7 @@ final class ReportRows {
         });
     }
 
-    private Map<String, Object> observed(ServerUnderTest server, WorkloadScenario row) {
+    private Map<String, Object> measureRound(ServerUnderTest server, WorkloadScenario row) {
         Optional<GcLog> gcBefore = server.gcLog();
         Map<String, Object> run =
                 workload(server, row, "--disk=" + dir, "--disk-flushes=0").toMap();

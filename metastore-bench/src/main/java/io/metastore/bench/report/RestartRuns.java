@@ -16,7 +16,7 @@ final class RestartRuns {
     static final int KEYS = 10_000;
 
     private static final int VALUE_BYTES = 256;
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private RestartRuns() {}
 
@@ -40,21 +40,21 @@ final class RestartRuns {
         KeySpace keys = new KeySpace("bench/key/", KEYS);
         ServerProcess fresh = launcher.startFresh(program);
         launcher.loads(fresh, new KeySpace("bench/first/", 1), VALUE_BYTES)
-                .fill(1, 1, LIMIT)
+                .fill(1, 1, TIMEOUT)
                 .orThrow();
         times.put("first_put_s", sinceStart(fresh));
         times.put("ready_s", fresh.untilReady().toNanos() / 1e9);
-        launcher.loads(fresh, keys, VALUE_BYTES).fill(1, 16, LIMIT).orThrow();
+        launcher.loads(fresh, keys, VALUE_BYTES).fill(1, 16, TIMEOUT).orThrow();
         launcher.stop(fresh);
 
-        ServerProcess again = launcher.restart(fresh);
-        launcher.loads(again, keys, VALUE_BYTES)
+        ServerProcess restarted = launcher.restart(fresh);
+        launcher.loads(restarted, keys, VALUE_BYTES)
                 .get(new Window(1, Duration.ZERO, Duration.ofMillis(1)))
                 .orThrow();
-        times.put("restart_first_get_s", sinceStart(again));
-        times.put("restart_ready_s", again.untilReady().toNanos() / 1e9);
-        launcher.kill(again);
-        launcher.delete(again.dir());
+        times.put("restart_first_get_s", sinceStart(restarted));
+        times.put("restart_ready_s", restarted.untilReady().toNanos() / 1e9);
+        launcher.kill(restarted);
+        launcher.delete(restarted.dir());
         return new LinkedHashMap<>(Map.of("details", times));
     }
 

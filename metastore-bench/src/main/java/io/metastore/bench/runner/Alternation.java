@@ -8,11 +8,11 @@ import java.util.function.ToDoubleFunction;
 public record Alternation(LoadResult first, LoadResult second) {
 
     /** Returns the ratio of a figure's means, or 0 if the denominator is 0. */
-    public static double ratio(List<Alternation> some, ToDoubleFunction<LoadResult> figure) {
+    public static double ratio(List<Alternation> alternations, ToDoubleFunction<LoadResult> figure) {
         double denominator =
-                some.stream().map(Alternation::first).mapToDouble(figure).sum();
+                alternations.stream().map(Alternation::first).mapToDouble(figure).sum();
         double numerator =
-                some.stream().map(Alternation::second).mapToDouble(figure).sum();
+                alternations.stream().map(Alternation::second).mapToDouble(figure).sum();
         return denominator == 0 ? 0 : numerator / denominator;
     }
 

@@ -18,7 +18,7 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, size, SMALL_VALUE);
-            loads.fill(100, 16, FILL_LIMIT).orThrow();
+            loads.fill(100, 16, FILL_TIMEOUT).orThrow();
             return List.of(
                     point(size, "put", warm(bench, plan -> loads.put(plan))),
                     point(size, "get", warm(bench, plan -> loads.get(plan))),
@@ -31,7 +31,7 @@ enum Curve {
         @Override
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 64, size);
-            loads.fill(1, 4, FILL_LIMIT).orThrow();
+            loads.fill(1, 4, FILL_TIMEOUT).orThrow();
             return List.of(
                     point(size, "put", loads.put(bench.plan(16)).orThrow()),
                     point(size, "get", loads.get(bench.plan(16)).orThrow()));
@@ -42,7 +42,7 @@ enum Curve {
     CONNECTIONS_OPEN(1, 10, 100, 1_000, 5_000) {
         @Override
         List<Point> measure(Bench bench, int size) {
-            bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_LIMIT).orThrow();
+            bench.loads(CONNECTIONS, 10_000, VALUE).fill(100, 16, FILL_TIMEOUT).orThrow();
             Loads loads = bench.loads(size, 10_000, VALUE);
             return List.of(
                     point(size, "put", loads.put(bench.plan(size)).orThrow()),
@@ -69,7 +69,7 @@ enum Curve {
         List<Point> measure(Bench bench, int size) {
             Loads loads = bench.loads(CONNECTIONS, 1, VALUE);
             LoadResult granted =
-                    loads.leases().grant(TTL_SECONDS, size, FILL_LIMIT).orThrow();
+                    loads.leases().grant(TTL_SECONDS, size, FILL_TIMEOUT).orThrow();
             return List.of(
                     point(size, "grant", granted),
                     point(
@@ -93,12 +93,12 @@ enum Curve {
         List<Point> measure(Bench bench, int size) {
             int keys = Math.min(size, 10_000);
             Loads loads = bench.loads(CONNECTIONS, keys, VALUE);
-            loads.fill(100, 16, FILL_LIMIT).orThrow();
-            loads.compact(FILL_LIMIT).orThrow();
+            loads.fill(100, 16, FILL_TIMEOUT).orThrow();
+            loads.compact(FILL_TIMEOUT).orThrow();
             for (int written = 0; written < size; written += keys) {
-                loads.fill(100, 16, FILL_LIMIT).orThrow();
+                loads.fill(100, 16, FILL_TIMEOUT).orThrow();
             }
-            LoadResult compacted = loads.compact(FILL_LIMIT).orThrow();
+            LoadResult compacted = loads.compact(FILL_TIMEOUT).orThrow();
             return List.of(new Point(
                     label(),
                     size,
@@ -130,7 +130,7 @@ enum Curve {
     private static final int SMALL_VALUE = 100;
     private static final int VALUE = 256;
     private static final long TTL_SECONDS = 3_600;
-    private static final Duration FILL_LIMIT = Duration.ofMinutes(30);
+    private static final Duration FILL_TIMEOUT = Duration.ofMinutes(30);
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
     private final List<Integer> sizes;

@@ -38,7 +38,7 @@ public final class ScaleCommand implements Callable<Integer> {
     @Option(
             names = "--curves",
             split = ",",
-            description = "keys, values, connections, watchers, leases, revisions; else all")
+            description = "keys, values, connections, watchers, leases, revisions (default: all)")
     private List<String> curves = new ArrayList<>();
 
     @Option(names = "--most", defaultValue = "10000000", description = "largest size (${DEFAULT-VALUE})")
@@ -95,7 +95,7 @@ public final class ScaleCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         List<Map<String, Object>> numbers = new ArrayList<>();
-        List<String> leftOut = new ArrayList<>();
+        List<String> skipped = new ArrayList<>();
         out.println("| " + String.join(" | ", Point.COLUMNS) + " |");
         out.println("|" + " --- |".repeat(Point.COLUMNS.size()));
         try (ServerLauncher launcher =
@@ -106,11 +106,11 @@ public final class ScaleCommand implements Callable<Integer> {
                 for (int size : curve.sizes(max)) {
                     Duration spent = Duration.ofNanos(System.nanoTime() - begin);
                     if (spent.plus(last).toSeconds() > curveSeconds) {
-                        leftOut.add(
+                        skipped.add(
                                 String.format(Locale.ROOT, "%s %,d: beyond %d s", curve.label(), size, curveSeconds));
                         continue;
                     }
-                    for (Point point : measure(launcher, program, curve, size, leftOut)) {
+                    for (Point point : measure(launcher, program, curve, size, skipped)) {
                         out.println(point.toMarkdown());
                         numbers.add(point.toMap());
                     }
@@ -119,22 +119,22 @@ public final class ScaleCommand implements Callable<Integer> {
                 }
             }
         }
-        leftOut.forEach(line -> out.println("left out: " + line));
+        skipped.forEach(line -> out.println("left out: " + line));
         out.flush();
         if (json != null) {
-            Files.writeString(json, Json.write(Map.of("points", numbers, "left_out", leftOut)));
+            Files.writeString(json, Json.write(Map.of("points", numbers, "left_out", skipped)));
         }
         return numbers.isEmpty() ? 1 : 0;
     }
 
     private List<Point> measure(
-            ServerLauncher launcher, ServerProgram program, Curve curve, int size, List<String> leftOut) {
+            ServerLauncher launcher, ServerProgram program, Curve curve, int size, List<String> skipped) {
         ServerProcess server = launcher.startFresh(program);
         try {
             return curve.measure(
                     new Curve.Bench(launcher, server, seconds(warmupSeconds), seconds(windowSeconds)), size);
         } catch (IllegalStateException | IllegalArgumentException e) {
-            leftOut.add(String.format(Locale.ROOT, "%s %,d: %s", curve.label(), size, e.getMessage()));
+            skipped.add(String.format(Locale.ROOT, "%s %,d: %s", curve.label(), size, e.getMessage()));
             return List.of();
         } finally {
             launcher.stop(server);

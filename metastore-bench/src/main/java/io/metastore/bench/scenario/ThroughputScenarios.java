@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Single requests at several concurrency levels, on 100,000 keys with values of 256 bytes. */
 final class ThroughputScenarios {
     private static final Dataset KEYS = Dataset.filled("bench/key/", 100_000, 256);
-    private static final Goal TWO_FIFTHS = Goal.atMost(0.4);
+    private static final Goal CONCURRENT_P99_GOAL = Goal.atMost(0.4);
     private static final Goal NOT_HIGHER = Goal.atMost(1);
     private static final List<Integer> IN_FLIGHT = List.of(50, 256, 1000, 1);
     private static final Scenario.Load TXN = (loads, window) -> loads.txn(Loads.CompareTarget.VERSION, window);
@@ -20,16 +20,16 @@ final class ThroughputScenarios {
 
     static List<Scenario> oneMember() {
         List<Scenario> all = new ArrayList<>();
-        levels("put", Loads::put, TWO_FIFTHS, 2.7, 3, 3, 1.2)
+        levels("put", Loads::put, CONCURRENT_P99_GOAL, 2.7, 3, 3, 1.2)
                 .map(ThroughputScenarios::writing)
                 .forEach(all::add);
-        levels("txn", TXN, TWO_FIFTHS, 2.8, 3.8, 3.8, 1)
+        levels("txn", TXN, CONCURRENT_P99_GOAL, 2.8, 3.8, 3.8, 1)
                 .map(ThroughputScenarios::writing)
                 .forEach(all::add);
-        levels("get", Loads::get, TWO_FIFTHS, 2.7, 2.7, 2.7, 1.5).forEach(all::add);
+        levels("get", Loads::get, CONCURRENT_P99_GOAL, 2.7, 2.7, 2.7, 1.5).forEach(all::add);
         all.add(writing(row("lease-50", 50, (loads, window) -> loads.leases().grantAndRevoke(60, window)))
-                .withGoals(Goal.atLeast(2.5), TWO_FIFTHS));
-        levels("sget", Loads::serializableGet, TWO_FIFTHS, 2.1, 2.1, 2.1, 1).forEach(all::add);
+                .withGoals(Goal.atLeast(2.5), CONCURRENT_P99_GOAL));
+        levels("sget", Loads::serializableGet, CONCURRENT_P99_GOAL, 2.1, 2.1, 2.1, 1).forEach(all::add);
         all.add(row("range-10000", 4, (loads, window) -> loads.range(10_000, window))
                 .withGoals(Goal.atLeast(1.5), null));
         all.add(watch(new WatchPlan(100, 1, 100, 256), 5));

@@ -43,7 +43,7 @@ final class WatchScale {
 
     private WatchScale(Session session, Plan plan, Layout layout) {
         if (plan.endsByTime() || plan.operations() > MAX_PUTS) {
-            throw new IllegalArgumentException("W4 makes a number of puts, at most " + MAX_PUTS + ": use --ops");
+            throw new IllegalArgumentException("W4 needs a fixed number of puts, at most " + MAX_PUTS + ": use --ops");
         }
         this.session = session;
         this.plan = plan;

@@ -96,11 +96,11 @@ public final class WorkloadCommand {
             @Option(names = "--physical", description = "wait until the old revisions are erased") boolean physical) {
         return run(options, session -> {
             if (options.rate != 0 || options.workers > 1 || options.connections != 1) {
-                throw new IllegalArgumentException("W6 is one worker in a closed loop");
+                throw new IllegalArgumentException("W6 supports only one worker in a closed loop");
             }
             Plan plan = options.counted(1, 2_000);
             if (plan.endsByTime() || plan.operations() > 10_000_000) {
-                throw new IllegalArgumentException("W6 puts a number of keys, at most 10000000: use --ops");
+                throw new IllegalArgumentException("W6 needs a fixed number of keys, at most 10000000: use --ops");
             }
             return Compaction.run(session, (int) plan.operations(), physical, plan.time(), 0);
         });

@@ -25,8 +25,8 @@ class DisturbedPutsTest {
 
     private static DisturbedPuts rounds(long... failed) {
         DisturbedPuts rounds = new DisturbedPuts();
-        for (long ofOne : failed) {
-            rounds.add(1, puts(0), puts(ofOne));
+        for (long failedInRound : failed) {
+            rounds.add(1, puts(0), puts(failedInRound));
         }
         return rounds;
     }
@@ -39,6 +39,6 @@ class DisturbedPutsTest {
 
         assertThat(report.toMarkdown())
                 .contains("| due | puts failed meanwhile, in all | 5.00 | 1.00 | <= 0 | no |")
-                .contains("of etcd {timed out=5}, of ours {timed out=1}");
+                .contains("etcd {timed out=5}, MetaStore {timed out=1}");
     }
 }

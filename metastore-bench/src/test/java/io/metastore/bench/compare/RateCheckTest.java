@@ -12,7 +12,7 @@ class RateCheckTest {
     private static String failure(Double... ratios) {
         Iterator<Double> next = List.of(ratios).iterator();
         String failure = RateCheck.failure(next::next);
-        assertThat(next.hasNext()).as("ratios that were not asked for").isFalse();
+        assertThat(next.hasNext()).as("unused ratios").isFalse();
         return failure;
     }
 
@@ -28,6 +28,6 @@ class RateCheckTest {
 
     @Test
     void failsAfterThreeLowRatios() {
-        assertThat(failure(0.1, 0.2, 0.3)).isEqualTo("ours is [0.1, 0.2, 0.3] of etcd's, below 0.5 each time");
+        assertThat(failure(0.1, 0.2, 0.3)).isEqualTo("the throughput ratios to etcd, [0.1, 0.2, 0.3], are all below 0.5");
     }
 }

@@ -48,7 +48,7 @@ class BenchmarksJarIT {
                 "true");
 
         assertThat(output).contains("KvBenchmark.put:gc.alloc.rate.norm");
-        assertThat(output).as("what is logged is measured too").doesNotContain(" DEBUG ", " INFO ");
+        assertThat(output).as("logging would distort the measurement").doesNotContain(" DEBUG ", " INFO ");
     }
 
     private String jar(String... arguments) throws IOException, InterruptedException {

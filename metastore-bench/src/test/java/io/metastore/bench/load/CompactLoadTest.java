@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class CompactLoadTest {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Test
     void acceptsAnAlreadyCompactedStore(@TempDir Path dir) throws Exception {
@@ -27,12 +27,12 @@ class CompactLoadTest {
                         1,
                         0)) {
             Loads loads = new Loads(target, new KeySpace("a/", 25), 1);
-            assertThat(loads.fill(5, 1, LIMIT).errorTexts()).isEmpty();
+            assertThat(loads.fill(5, 1, TIMEOUT).errorTexts()).isEmpty();
 
-            loads.ensureCompacted(LIMIT);
+            loads.ensureCompacted(TIMEOUT);
 
-            assertThat(loads.compact(LIMIT).errors()).as("refusals").isOne();
-            assertThatNoException().isThrownBy(() -> loads.ensureCompacted(LIMIT));
+            assertThat(loads.compact(TIMEOUT).errors()).as("refusals").isOne();
+            assertThatNoException().isThrownBy(() -> loads.ensureCompacted(TIMEOUT));
         }
     }
 }

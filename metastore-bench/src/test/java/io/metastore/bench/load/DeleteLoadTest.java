@@ -16,14 +16,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class DeleteLoadTest {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static Loads keys(LoadTarget target, String prefix) {
         return new Loads(target, new KeySpace(prefix, 25), 1);
     }
 
     private static Response read(Loads loads) {
-        return loads.driver().call(loads.keys().all(), LIMIT);
+        return loads.driver().call(loads.keys().all(), TIMEOUT);
     }
 
     @Test
@@ -36,11 +36,11 @@ class DeleteLoadTest {
                         1,
                         0)) {
             for (String prefix : List.of("a.", "a/", "a0")) {
-                assertThat(keys(target, prefix).fill(5, 1, LIMIT).errorTexts()).isEmpty();
+                assertThat(keys(target, prefix).fill(5, 1, TIMEOUT).errorTexts()).isEmpty();
             }
 
             long before = read(keys(target, "a")).revision;
-            keys(target, "a/").deletePrefix(10, LIMIT).orThrow();
+            keys(target, "a/").deletePrefix(10, TIMEOUT).orThrow();
             assertThat(read(keys(target, "a/")).count).isZero();
             assertThat(read(keys(target, "a")).count).isEqualTo(50);
             assertThat(read(keys(target, "a")).revision)

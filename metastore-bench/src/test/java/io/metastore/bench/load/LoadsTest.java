@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests loads with auth, TLS and the JSON gateway, and long-running calls. */
 @Timeout(60)
 class LoadsTest {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int VALUE_BYTES = 100;
     private static final Window SHORT = new Window(4, Duration.ZERO, Duration.ofMillis(100));
 
@@ -58,7 +58,7 @@ class LoadsTest {
             Loads anonymous = loads(etcd.endpoint(), Access.PLAIN);
             AuthTokens tokens = anonymous
                     .driver()
-                    .admin(LIMIT)
+                    .admin(TIMEOUT)
                     .enableAuth(anonymous.keys().all().key());
 
             assertThat(tokens).isEqualTo(new AuthTokens("token.bench", "token.root"));
@@ -75,9 +75,9 @@ class LoadsTest {
             assertThat(anonymous.put(SHORT).errorTexts())
                     .containsKey("PERMISSION_DENIED: etcdserver: permission denied");
             assertThat(anonymous.withToken(tokens.user()).put(SHORT).errors()).isZero();
-            assertThat(anonymous.withToken(tokens.user()).compact(LIMIT).errors())
+            assertThat(anonymous.withToken(tokens.user()).compact(TIMEOUT).errors())
                     .isPositive();
-            assertThat(anonymous.withToken(tokens.root()).compact(LIMIT).errors())
+            assertThat(anonymous.withToken(tokens.root()).compact(TIMEOUT).errors())
                     .isZero();
         }
     }
@@ -89,7 +89,7 @@ class LoadsTest {
                 certificate.certificate().toFile(), certificate.key().toFile())) {
             Loads loads = loads(etcd.endpoint(), certificate.access());
 
-            assertThat(loads.fill(10, 4, LIMIT).operations()).isEqualTo(50);
+            assertThat(loads.fill(10, 4, TIMEOUT).operations()).isEqualTo(50);
             LoadResult gets = loads.get(SHORT);
             assertThat(gets.errors()).isZero();
             assertThat(gets.operations()).isPositive();
@@ -102,17 +102,17 @@ class LoadsTest {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
 
             new Loads(loads.driver().target(), new KeySpace("bench/key/", 1), VALUE_BYTES)
-                    .fill(1, 1, LIMIT)
+                    .fill(1, 1, TIMEOUT)
                     .orThrow();
-            assertThat(loads.snapshot(LIMIT).errorTexts().keySet())
+            assertThat(loads.snapshot(TIMEOUT).errorTexts().keySet())
                     .singleElement()
                     .asString()
                     .contains("5000 expected");
-            loads.fill(10, 4, LIMIT);
-            LoadResult whole = loads.snapshot(LIMIT);
+            loads.fill(10, 4, TIMEOUT);
+            LoadResult whole = loads.snapshot(TIMEOUT);
             assertThat(whole.errors()).isZero();
             assertThat(whole.responseBytes()).isBetween(5_000L, 5_500L);
-            assertThat(loads.defragment(LIMIT).operations()).isEqualTo(1);
+            assertThat(loads.defragment(TIMEOUT).operations()).isEqualTo(1);
         }
     }
 
@@ -120,10 +120,10 @@ class LoadsTest {
     void countsTheLeasesThatTheServerLists() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
-            assertThat(loads.driver().admin(LIMIT).leaseCount()).isZero();
+            assertThat(loads.driver().admin(TIMEOUT).leaseCount()).isZero();
 
-            loads.leases().grant(600, 3, LIMIT);
-            assertThat(loads.driver().admin(LIMIT).leaseCount()).isEqualTo(3);
+            loads.leases().grant(600, 3, TIMEOUT);
+            assertThat(loads.driver().admin(TIMEOUT).leaseCount()).isEqualTo(3);
         }
     }
 
@@ -138,7 +138,7 @@ class LoadsTest {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads =
                     new Loads(LoadTarget.of(client, Endpoint.parse(etcd.endpoint()), 1, 0), new KeySpace("k", 1), 1);
-            loads.fill(1, 1, LIMIT).orThrow();
+            loads.fill(1, 1, TIMEOUT).orThrow();
             long before = etcd.revision();
             LoadResult txns = loads.txn(Loads.CompareTarget.MOD, new Window(1, Duration.ZERO, Duration.ofMillis(200)))
                     .orThrow();
@@ -150,12 +150,12 @@ class LoadsTest {
     void addsAMemberAndRemovesIt() throws Exception {
         try (FakeEtcd etcd = new FakeEtcd()) {
             Loads loads = loads(etcd.endpoint(), Access.PLAIN);
-            assertThat(loads.driver().admin(LIMIT).isLeader()).isTrue();
+            assertThat(loads.driver().admin(TIMEOUT).isLeader()).isTrue();
 
-            long id = loads.driver().admin(LIMIT).addMember("http://127.0.0.1:1");
+            long id = loads.driver().admin(TIMEOUT).addMember("http://127.0.0.1:1");
             assertThat(etcd.members()).containsExactly(Map.entry(id, "http://127.0.0.1:1"));
 
-            loads.driver().admin(LIMIT).removeMember(id);
+            loads.driver().admin(TIMEOUT).removeMember(id);
             assertThat(etcd.members()).isEmpty();
         }
     }

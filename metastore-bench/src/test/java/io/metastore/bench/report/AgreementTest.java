@@ -20,9 +20,9 @@ class AgreementTest {
     @Test
     void comparesRatiosInsteadOfAbsoluteThroughput() {
         Recording earlier = run(100, Map.of("put", 200, "get", 400, "txn", 200));
-        Recording onHalfTheMachine = run(50, Map.of("put", 114, "get", 150, "txn", 116));
+        Recording atHalfSpeed = run(50, Map.of("put", 114, "get", 150, "txn", 116));
 
-        assertThat(Agreement.of(earlier, onHalfTheMachine)).isEqualTo("""
+        assertThat(Agreement.of(earlier, atHalfSpeed)).isEqualTo("""
                 | row | ratio before | ratio now | difference |
                 | --- | --- | --- | --- |
                 | get | 4.00 | 3.00 | -25.0 % |

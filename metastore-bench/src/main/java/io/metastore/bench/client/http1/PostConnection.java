@@ -125,18 +125,18 @@ public final class PostConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        lose("connection closed by the server");
+        markLost("connection closed by the server");
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        lose(cause.toString());
+        markLost(cause.toString());
         var unused = ctx.close();
     }
 
-    private void lose(String why) {
+    private void markLost(String reason) {
         if (lost == null) {
-            lost = why;
+            lost = reason;
         }
         ready.completeExceptionally(new IllegalStateException(lost));
         Reply reply = waiting;

@@ -30,7 +30,7 @@ public final class ClientEventLoop implements AutoCloseable {
     /** A flow-control window large enough that it never blocks the server. */
     public static final int LARGE_WINDOW_BYTES = 1 << 30;
 
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final MultiThreadIoEventLoopGroup group;
     private final EventLoop loop;
@@ -62,7 +62,7 @@ public final class ClientEventLoop implements AutoCloseable {
                 .group(loop)
                 .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
                 .option(ChannelOption.TCP_NODELAY, true)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) LIMIT.toMillis())
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) TIMEOUT.toMillis())
                 .handler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -79,16 +79,16 @@ public final class ClientEventLoop implements AutoCloseable {
                         ready.completeExceptionally(connected.cause());
                     }
                 });
-        return get(ready, LIMIT);
+        return get(ready, TIMEOUT);
     }
 
     /** Runs the task on the event loop and waits for its result. */
     public <T> T call(Callable<T> task) {
-        return get(loop.submit(task), LIMIT);
+        return get(loop.submit(task), TIMEOUT);
     }
 
     public void run(Runnable task) {
-        get(loop.submit(task), LIMIT);
+        get(loop.submit(task), TIMEOUT);
     }
 
     /** Runs the task on the event loop after a delay. */
@@ -102,7 +102,7 @@ public final class ClientEventLoop implements AutoCloseable {
 
     @Override
     public void close() {
-        group.shutdownGracefully(0, LIMIT.toMillis(), TimeUnit.MILLISECONDS).awaitUninterruptibly(LIMIT.toMillis());
+        group.shutdownGracefully(0, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).awaitUninterruptibly(TIMEOUT.toMillis());
     }
 
     private static <T> T get(Future<T> future, Duration limit) {

@@ -147,24 +147,24 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        lose("connection closed by the server");
+        markLost("connection closed by the server");
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        lose(cause instanceof Http2Exception ? "protocol error: " + cause.getMessage() : cause.toString());
+        markLost(cause instanceof Http2Exception ? "protocol error: " + cause.getMessage() : cause.toString());
         var unused = ctx.close();
     }
 
-    private void lose(String why) {
+    private void markLost(String reason) {
         if (lost == null) {
-            lost = why;
+            lost = reason;
         }
         ready.completeExceptionally(new IllegalStateException(authority + ": " + lost));
         endStreamsAbove(0, lost);
     }
 
-    private void endStreamsAbove(int lastId, String why) {
+    private void endStreamsAbove(int lastId, String reason) {
         List<GrpcStream> ended = new ArrayList<>();
         streams.values().forEach(stream -> {
             if (stream.id > lastId) {
@@ -172,7 +172,7 @@ public final class Http2Connection extends ChannelInboundHandlerAdapter {
             }
         });
         for (GrpcStream stream : ended) {
-            end(stream, STATUS_UNAVAILABLE, why);
+            end(stream, STATUS_UNAVAILABLE, reason);
         }
     }
 

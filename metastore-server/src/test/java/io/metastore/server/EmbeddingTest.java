@@ -369,7 +369,7 @@ class EmbeddingTest {
     }
 
     @Test
-    void aStartThatFailsSaysWhy() throws Exception {
+    void failedStartReportsTheCause() throws Exception {
         Path file = Files.createFile(directory.resolve("file"));
         assertThatThrownBy(() -> MetaStoreServer.builder().dataDir(file).build().start())
                 .isInstanceOf(StartException.class)
@@ -488,15 +488,15 @@ class EmbeddingTest {
 
     @Test
     void memberWaitingForPeersCanBeClosed() throws Exception {
-        assertStartEndsWith(MetaStoreServer::close);
+        assertStartIsAbortedBy(MetaStoreServer::close);
     }
 
     @Test
     void failedMemberStopsWaitingForPeers() throws Exception {
-        assertStartEndsWith(server -> server.failed("a thread died", new IllegalStateException("broken")));
+        assertStartIsAbortedBy(server -> server.failed("a thread died", new IllegalStateException("broken")));
     }
 
-    private void assertStartEndsWith(Consumer<MetaStoreServer> end) throws Exception {
+    private void assertStartIsAbortedBy(Consumer<MetaStoreServer> end) throws Exception {
         MetaStoreServer server = builder("a", StorageEngine.MEMORY)
                 .option(Flag.INITIAL_ADVERTISE_PEER_URLS, "http://127.0.0.1:1")
                 .option(Flag.INITIAL_CLUSTER, "a=http://127.0.0.1:1,b=http://127.0.0.1:2")

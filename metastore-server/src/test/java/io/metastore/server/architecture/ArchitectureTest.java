@@ -65,7 +65,7 @@ class ArchitectureTest {
             .resideInAPackage("io.metastore.server");
 
     @ArchTest
-    static final ArchRule onlyRaftSpeaksJraft = noClasses()
+    static final ArchRule onlyRaftDependsOnJraft = noClasses()
             .that()
             .resideOutsideOfPackage("io.metastore.raft..")
             .should()
@@ -86,7 +86,7 @@ class ArchitectureTest {
             .resideInAPackage("java.lang.reflect");
 
     @ArchTest
-    static final ArchRule onlyTheEngineSpeaksRocksDb = noClasses()
+    static final ArchRule onlyTheEngineDependsOnRocksDb = noClasses()
             .that()
             .resideOutsideOfPackages("io.metastore.storage.engine..", "io.metastore.raft..")
             .should()
@@ -121,7 +121,7 @@ class ArchitectureTest {
             .resideInAnyPackage("io.metastore.storage..", "io.metastore.server..", "io.metastore.api..");
 
     @ArchTest
-    static final ArchRule storageKnowsNeitherRaftNorServer = noClasses()
+    static final ArchRule storageDependsOnNeitherRaftNorServer = noClasses()
             .that()
             .resideInAPackage("io.metastore.storage..")
             .should()
@@ -140,11 +140,11 @@ class ArchitectureTest {
             .haveFullyQualifiedName("io.metastore.raft.CommittedEntry");
 
     @ArchTest
-    static final ArchRule nobodyReadsJavaObjects =
+    static final ArchRule noClassUsesJavaDeserialization =
             noClasses().should().dependOnClassesThat().haveFullyQualifiedName("java.io.ObjectInputStream");
 
     @ArchTest
-    static final ArchRule onlyTheProcessKnowsItsLogBackend = noClasses()
+    static final ArchRule onlyProcessSetupDependsOnTheLogBackend = noClasses()
             .that()
             .resideOutsideOfPackage("io.metastore.server.logging..")
             .should()
@@ -163,7 +163,7 @@ class ArchitectureTest {
             .resideInAnyPackage("io.metastore.server.logging..", "io.metastore.server.systemd..");
 
     @ArchTest
-    static final ArchRule onlyTheExtensionKnowsJUnit = noClasses()
+    static final ArchRule onlyTheExtensionDependsOnJUnit = noClasses()
             .that()
             .resideOutsideOfPackage("io.metastore.testing..")
             .should()

@@ -30,7 +30,7 @@ import java.util.function.Function;
 class ClassInitializationTest {
 
     @ArchTest
-    static void noClassNeedsOneThatNeedsIt(JavaClasses classes) {
+    static void classInitializationHasNoCycles(JavaClasses classes) {
         List<String> inCycles = classes.stream()
                 .filter(type -> reachable(neededBy(type), ClassInitializationTest::neededBy)
                         .contains(type))

@@ -46,9 +46,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class AuditLogTest {
     /** The audit lines per second of a member under full load. */
-    private static final int LINES_OF_A_SECOND = 200_000;
+    private static final int LINES_PER_SECOND = 200_000;
 
-    private static final int MORE_THAN_FIT = 3 * LINES_OF_A_SECOND / 2;
+    private static final int OVERFLOWING_LINES = 3 * LINES_PER_SECOND / 2;
     /** Makes a record as large as one with a client address and a typical key. */
     private static final String LONG_KEY = "k".repeat(30);
 
@@ -122,15 +122,15 @@ class AuditLogTest {
         try (AuditLog log = log(() -> disk)) {
             put(log, "first");
             disk.reached.await();
-            for (int i = 0; i < MORE_THAN_FIT; i++) {
+            for (int i = 0; i < OVERFLOWING_LINES; i++) {
                 put(log, LONG_KEY + i); // returns although the disk is blocked
             }
             long lost = log.lostLines();
-            assertThat(lost).isPositive().isLessThan(MORE_THAN_FIT - LINES_OF_A_SECOND);
+            assertThat(lost).isPositive().isLessThan(OVERFLOWING_LINES - LINES_PER_SECOND);
 
             disk.free.countDown();
             Eventually.await(
-                    TIMEOUT, () -> "the rest is written", () -> log.writtenLines() + lost == MORE_THAN_FIT + 1);
+                    TIMEOUT, () -> "the rest is written", () -> log.writtenLines() + lost == OVERFLOWING_LINES + 1);
             assertThat(disk.taken()).contains("\"lost\":" + lost + "}");
             assertThat(log.lostLines()).isEqualTo(lost);
         }
@@ -143,7 +143,7 @@ class AuditLogTest {
             put(log, "first");
             disk.reached.await();
             WeakReference<PutRequest> large = putLarge(log);
-            Eventually.await(TIMEOUT, () -> "the request is let go", () -> {
+            Eventually.await(TIMEOUT, () -> "the request is released", () -> {
                 System.gc();
                 return large.get() == null;
             });
@@ -181,12 +181,12 @@ class AuditLogTest {
             long lost = log.lostLines();
             assertThat(lost).isGreaterThan(60).isLessThan(count);
             put(log, "short");
-            assertThat(log.lostLines()).as("there is room for a short line").isEqualTo(lost);
+            assertThat(log.lostLines()).as("a short line still fits").isEqualTo(lost);
 
             disk.free.countDown();
             Eventually.await(TIMEOUT, () -> "the rest is written", () -> log.writtenLines() == count + 2 - lost);
             put(log, "last");
-            Eventually.await(TIMEOUT, () -> "it goes on", () -> log.writtenLines() == count + 3 - lost);
+            Eventually.await(TIMEOUT, () -> "logging resumes", () -> log.writtenLines() == count + 3 - lost);
         }
         assertThat(disk.taken().lines()).allMatch(line -> line.startsWith("{\"time\":\"") && line.endsWith("}"));
     }
@@ -287,8 +287,8 @@ class AuditLogTest {
     void eventLoopSubmitsRecordsAtTheEndOfItsIteration() throws Exception {
         Path file = directory.resolve("audit.log");
         Queue<Runnable> tasks = new ArrayDeque<>();
-        int made = EndedCalls.MAX_CALLS * 50; // more than fits in a buffer page
-        int calls = made + 3;
+        int callCount = EndedCalls.MAX_CALLS * 50; // more than fits in a buffer page
+        int calls = callCount + 3;
         try (AuditLog log = logOnLoop(file, tasks::add)) {
             Origin client = Origin.ofConnection(null, null);
             for (int i = 0; i < calls; i++) {
@@ -298,12 +298,12 @@ class AuditLogTest {
                                 .build())
                         .end(Status.Code.OK);
             }
-            Eventually.await(TIMEOUT, () -> "a long turn does meanwhile", () -> log.writtenLines() == made);
+            Eventually.await(TIMEOUT, () -> "lines are written during a long event loop iteration", () -> log.writtenLines() == callCount);
             while (!tasks.isEmpty()) {
                 tasks.remove().run();
             }
             put(log, "k" + calls);
-            assertThat(tasks).as("the next turn has an end too").hasSize(1);
+            assertThat(tasks).as("the next event loop iteration also schedules a task").hasSize(1);
             tasks.remove().run();
         }
         assertKeysInOrder(Files.readAllLines(file), calls + 1);
@@ -330,7 +330,7 @@ class AuditLogTest {
                 .toList();
         assertThat(times).hasSize(4);
         assertThat(times.get(1)).isEqualTo(times.get(0));
-        assertThat(times.get(2)).as("the next turn").isNotEqualTo(times.get(0));
+        assertThat(times.get(2)).as("timestamp in the next event loop iteration").isNotEqualTo(times.get(0));
         assertThat(times.get(3)).isEqualTo(times.get(2));
     }
 
@@ -400,9 +400,9 @@ class AuditLogTest {
         });
         try (log) {
             put(log, "gone");
-            Eventually.await(TIMEOUT, () -> "the failure counts", () -> log.lostLines() == 1);
+            Eventually.await(TIMEOUT, () -> "the lost lines are counted", () -> log.lostLines() == 1);
             put(log, "there");
-            Eventually.await(TIMEOUT, () -> "the log goes on", () -> log.writtenLines() == 1);
+            Eventually.await(TIMEOUT, () -> "logging resumes", () -> log.writtenLines() == 1);
         }
         List<String> lines = taken.toString(StandardCharsets.UTF_8).lines().toList();
         assertThat(lines).hasSize(2);
@@ -429,9 +429,9 @@ class AuditLogTest {
         }
         try (log) {
             log.start();
-            Eventually.await(TIMEOUT, () -> "the failure counts", () -> log.lostLines() == lines);
+            Eventually.await(TIMEOUT, () -> "the lost lines are counted", () -> log.lostLines() == lines);
             put(log, "there");
-            Eventually.await(TIMEOUT, () -> "the log goes on", () -> log.writtenLines() == 1);
+            Eventually.await(TIMEOUT, () -> "logging resumes", () -> log.writtenLines() == 1);
         }
         assertThat(failures).hasValue(1);
         assertThat(taken.toString(StandardCharsets.UTF_8).strip().lines())
@@ -451,7 +451,7 @@ class AuditLogTest {
         for (Thread thread : threads) {
             thread.join();
         }
-        assertThat(disk.taken()).as("nobody interrupts the write").contains("\"key\":\"late\"");
+        assertThat(disk.taken()).as("the write is not interrupted").contains("\"key\":\"late\"");
     }
 
     @Test
@@ -464,7 +464,7 @@ class AuditLogTest {
             assumeThat(noSuchProgram).as("mkfifo").isNull();
         }
         try (AuditLog log = log(pipe, 4 << 10, 0)) {
-            for (int i = 0; i < MORE_THAN_FIT; i++) {
+            for (int i = 0; i < OVERFLOWING_LINES; i++) {
                 put(log, LONG_KEY + i);
             }
             assertThat(log.lostLines()).isPositive();
@@ -472,11 +472,11 @@ class AuditLogTest {
             try (BufferedReader reader = Files.newBufferedReader(pipe)) {
                 assertThat(reader.readLine()).startsWith("{\"time\":").endsWith("}");
             }
-            for (int i = 0; i < MORE_THAN_FIT; i++) {
+            for (int i = 0; i < OVERFLOWING_LINES; i++) {
                 put(log, "again" + i);
             }
         }
-        assertThat(directory).as("a pipe is not set aside").isDirectoryNotContaining("glob:**pipe-*");
+        assertThat(directory).as("a pipe is not rotated").isDirectoryNotContaining("glob:**pipe-*");
         for (Thread thread : threads) {
             thread.join();
         }

@@ -190,7 +190,7 @@ class RequestDetailTest {
 
         txn.addFailureBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));
         assertThat(lineOf(txn.build()))
-                .as("what is written behind many reads")
+                .as("a write that follows many reads is logged")
                 .endsWith("{\"op\":\"put\",\"key\":\"last\"}],\"more_keys\":" + (1000 - RequestDetail.MAX_RANGES));
     }
 }

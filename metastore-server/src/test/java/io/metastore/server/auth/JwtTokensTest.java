@@ -309,17 +309,17 @@ class JwtTokensTest {
         Path key = Files.writeString(directory.resolve("shared"), "a secret");
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
         Logger logger = (Logger) LoggerFactory.getLogger(SecretFiles.class);
-        ListAppender<ILoggingEvent> told = new ListAppender<>();
-        told.start();
-        logger.addAppender(told);
+        ListAppender<ILoggingEvent> appender = new ListAppender<>();
+        appender.start();
+        logger.addAppender(appender);
         try {
             Tokens tokens = tokens("jwt,sign-method=HS256,priv-key=" + key);
             assertThat(tokens.callerOf(tokens.issue("u", 3), auth)).isEqualTo(new Caller("u", 3));
         } finally {
-            logger.detachAppender(told);
+            logger.detachAppender(appender);
         }
 
-        assertThat(told.list)
+        assertThat(appender.list)
                 .filteredOn(line -> line.getFormattedMessage().contains(key.toString()))
                 .hasSize(warnings);
     }
@@ -349,10 +349,10 @@ class JwtTokensTest {
         return pairFor(algorithm, otherRsa);
     }
 
-    private static KeyPair pairFor(JwtAlgorithm algorithm, KeyPair ofRsa) throws Exception {
+    private static KeyPair pairFor(JwtAlgorithm algorithm, KeyPair rsaPair) throws Exception {
         return switch (algorithm.kind()) {
             case HMAC -> null;
-            case RSA -> ofRsa;
+            case RSA -> rsaPair;
             case EC -> {
                 KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
                 generator.initialize(new ECGenParameterSpec("secp%dr1".formatted(algorithm.curveBits())));

@@ -19,9 +19,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 class PasswordsTest {
-    private static final int CHEAP = 4;
+    private static final int BCRYPT_COST = 4;
 
-    private final Passwords passwords = new Passwords(CHEAP, Runnable::run);
+    private final Passwords passwords = new Passwords(BCRYPT_COST, Runnable::run);
 
     /** The hashes were generated with libxcrypt. */
     @ParameterizedTest
@@ -94,16 +94,16 @@ class PasswordsTest {
     @Test
     void unknownUserAlsoCostsAPasswordComparison() {
         Queue<Runnable> slow = new ArrayDeque<>();
-        CompletableFuture<Boolean> nobody = new Passwords(CHEAP, slow::add).matchesNobody("secret");
+        CompletableFuture<Boolean> unknownUser = new Passwords(BCRYPT_COST, slow::add).matchesNobody("secret");
 
         assertThat(slow).hasSize(1);
         slow.remove().run();
-        assertThat(nobody.join()).isFalse();
+        assertThat(unknownUser.join()).isFalse();
     }
 
     @Test
     void fullQueueRejectsWithTooManyRequests() {
-        Passwords full = new Passwords(CHEAP, work -> {
+        Passwords full = new Passwords(BCRYPT_COST, work -> {
             throw new RejectedExecutionException("full");
         });
 

@@ -36,21 +36,21 @@ class TrainingLoadTest {
             if (puts.incrementAndGet() <= failing) {
                 client.onError(Status.UNAVAILABLE.asRuntimeException());
             } else {
-                answer(client, PutResponse.getDefaultInstance());
+                respond(client, PutResponse.getDefaultInstance());
             }
         }
 
         @Override
         public void range(RangeRequest request, StreamObserver<RangeResponse> client) {
-            answer(client, RangeResponse.getDefaultInstance());
+            respond(client, RangeResponse.getDefaultInstance());
         }
 
         @Override
         public void txn(TxnRequest request, StreamObserver<TxnResponse> client) {
-            answer(client, TxnResponse.getDefaultInstance());
+            respond(client, TxnResponse.getDefaultInstance());
         }
 
-        private static <T> void answer(StreamObserver<T> client, T response) {
+        private static <T> void respond(StreamObserver<T> client, T response) {
             client.onNext(response);
             client.onCompleted();
         }

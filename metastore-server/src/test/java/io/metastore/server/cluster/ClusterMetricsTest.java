@@ -75,7 +75,7 @@ class ClusterMetricsTest {
                 expected.remove(name);
             }
         }
-        soon(() -> {
+        assertEventually(() -> {
             Map<String, Family> here = new TreeMap<>(scrape(joined).families());
             here.putAll(scrape(cluster.awaitLeader()).families());
             here.keySet().removeIf(name -> !EtcdMetrics.isAboutPeers(name));
@@ -87,7 +87,7 @@ class ClusterMetricsTest {
                 .isZero();
         assertThat(last.value("etcd_network_known_peers{Local=\"%s\",Remote=\"%s\"}".formatted(local, local)))
                 .isEqualTo(1);
-        soon(() -> assertThat(scrape(cluster.awaitLeader())
+        assertEventually(() -> assertThat(scrape(cluster.awaitLeader())
                         .value("etcd_network_peer_sent_failures_total{To=\"%s\"}".formatted(left)))
                 .isPositive());
     }
@@ -105,7 +105,7 @@ class ClusterMetricsTest {
 
         var unusedPromoted = Eventually.answer(LocalCluster.BOUND, () -> members.memberPromote(promote));
 
-        soon(() -> assertThat(scrape(leader).value("etcd_server_learner_promote_successes"))
+        assertEventually(() -> assertThat(scrape(leader).value("etcd_server_learner_promote_successes"))
                 .isEqualTo(1));
     }
 
@@ -123,14 +123,14 @@ class ClusterMetricsTest {
 
         assertThatThrownBy(() -> put(leader, "key")).isInstanceOf(StatusRuntimeException.class);
 
-        soon(() -> assertThat(scrape(leader).value(failed)).isGreaterThan(before));
+        assertEventually(() -> assertThat(scrape(leader).value(failed)).isGreaterThan(before));
     }
 
     private interface Assertion {
         void run() throws Exception;
     }
 
-    private static void soon(Assertion assertion) throws Exception {
+    private static void assertEventually(Assertion assertion) throws Exception {
         var unused = Eventually.answer(LocalCluster.BOUND, () -> {
             assertion.run();
             return true;
@@ -151,7 +151,7 @@ class ClusterMetricsTest {
         put(cluster.awaitLeader(), "key");
 
         for (LocalMember member : cluster.members()) {
-            soon(() -> {
+            assertEventually(() -> {
                 Scrape scrape = scrape(member);
                 assertThat(MixinSeries.ALL)
                         .filteredOn(series -> !ProcFs.mayLackMetric(series.name()))

@@ -46,7 +46,7 @@ class CorruptionTest {
     private static final Map<Flag, String> STATES = Map.of(Flag.CORRUPT_CHECK_TIME, "50ms");
     private static final Map<Flag, String> COMPACTIONS =
             Map.of(Flag.FEATURE_GATES, "CompactHashCheck=true", Flag.COMPACT_HASH_CHECK_TIME, "50ms");
-    private static final Map<Flag, String> AT_START = Map.of(Flag.FEATURE_GATES, "InitialCorruptCheck=true");
+    private static final Map<Flag, String> INITIAL_CHECK = Map.of(Flag.FEATURE_GATES, "InitialCorruptCheck=true");
 
     @TempDir
     Path directory;
@@ -187,7 +187,7 @@ class CorruptionTest {
 
     @Test
     void aMemberWhoseDataDiffersDoesNotStart() throws Exception {
-        start(AT_START);
+        start(INITIAL_CHECK);
         LocalMember stopped = stoppedFollower();
         alter(stopped.name());
 

@@ -18,8 +18,8 @@ class DataLossDetectorTest {
     private final AtomicLong clock = new AtomicLong();
     private final AtomicInteger losses = new AtomicInteger();
 
-    private DataLossDetector begin(boolean served, boolean foundsAlone) {
-        return new DataLossDetector(store, served, foundsAlone, true, clock::get, losses::incrementAndGet);
+    private DataLossDetector newDetector(boolean served, boolean soleInitialMember) {
+        return new DataLossDetector(store, served, soleInitialMember, true, clock::get, losses::incrementAndGet);
     }
 
     private DataLossDetector restartInitialMember() {
@@ -35,72 +35,72 @@ class DataLossDetectorTest {
 
     @Test
     void detectsDataLossIfAPeerKnowsANewMemberBeforeItServes() {
-        DataLossDetector life = begin(false, false);
-        assertThat(life.isRemembered(2)).isFalse();
+        DataLossDetector detector = newDetector(false, false);
+        assertThat(detector.isRemembered(2)).isFalse();
         assertThat(losses).hasValue(1);
 
-        assertThat(life.serves()).as("whether it may serve all the same").isFalse();
-        assertThat(life.isRemembered(2)).isFalse();
+        assertThat(detector.serves()).as("may serve after data loss").isFalse();
+        assertThat(detector.isRemembered(2)).isFalse();
     }
 
     @Test
     void reportsNoDataLossIfAPeerKnowsTheMemberAfterItServes() {
-        DataLossDetector life = begin(false, false);
-        assertThat(life.serves()).isTrue();
-        assertThat(life.isRemembered(2)).isTrue();
+        DataLossDetector detector = newDetector(false, false);
+        assertThat(detector.serves()).isTrue();
+        assertThat(detector.isRemembered(2)).isTrue();
         assertThat(losses).hasValue(0);
     }
 
     @Test
     void existingMemberAcceptsPeersItDoesNotKnowYet() {
         put(1);
-        assertThat(begin(true, false).isRemembered(2)).isTrue();
+        assertThat(newDetector(true, false).isRemembered(2)).isTrue();
         assertThat(losses).hasValue(0);
     }
 
     /** A sole initial member serves at once, and peers can only have learned of it from the member itself. */
     @Test
     void soleInitialMemberDetectsDataLossIfAnUnknownPeerRemembersIt() {
-        DataLossDetector life = begin(true, true);
+        DataLossDetector detector = newDetector(true, true);
         put(1);
-        assertThat(life.isRemembered(2)).isFalse();
+        assertThat(detector.isRemembered(2)).isFalse();
         assertThat(losses).hasValue(1);
 
         clock.set(DataLossDetector.YOUNG.toNanos());
-        assertThat(life.isRemembered(2)).isFalse();
-        assertThat(losses).as("by now it may have data that count").hasValue(1);
+        assertThat(detector.isRemembered(2)).isFalse();
+        assertThat(losses).as("no further report: the member may have valid data by now").hasValue(1);
     }
 
     /** By now the member has data, but not the data that its peers rely on. */
     @Test
     void soleInitialMemberRejectsUnknownPeersAfterARestart() {
-        DataLossDetector life = restartInitialMember();
+        DataLossDetector detector = restartInitialMember();
         put(1);
-        assertThat(life.serves()).isTrue();
+        assertThat(detector.serves()).isTrue();
 
-        assertThat(life.isRemembered(2)).isFalse();
-        assertThat(losses).as("its data may count").hasValue(0);
+        assertThat(detector.isRemembered(2)).isFalse();
+        assertThat(losses).as("no report: the member's data may be valid").hasValue(0);
     }
 
     /** The member applies the tail of its log only once there is a leader, and the election may need its peers. */
     @Test
     void acceptsPeersWhenOnlyTheLogHasOtherMembers() {
-        DataLossDetector life = restartInitialMember();
+        DataLossDetector detector = restartInitialMember();
         put(1);
-        life.hasOthersInLog();
+        detector.hasOthersInLog();
 
-        assertThat(life.isRemembered(2)).isTrue();
+        assertThat(detector.isRemembered(2)).isTrue();
         assertThat(losses).hasValue(0);
     }
 
     /** Peers may have added the third member before this one learns of it. */
     @Test
     void acceptsAllPeersAfterAddingAMember() {
-        DataLossDetector life = begin(true, true);
+        DataLossDetector detector = newDetector(true, true);
         put(1);
         put(2);
-        assertThat(life.isRemembered(2)).isTrue();
-        assertThat(life.isRemembered(3)).isTrue();
+        assertThat(detector.isRemembered(2)).isTrue();
+        assertThat(detector.isRemembered(3)).isTrue();
         assertThat(losses).hasValue(0);
     }
 }

@@ -90,7 +90,7 @@ class DnsDiscoveryTest {
             assertThat(found.identity()).isEqualTo(identity);
             assertThat(found.contacts()).extracting(Member::id).containsExactlyInAnyOrder(other, self);
             assertThat(joined.withOthers(config, discovery))
-                    .as("these are not the ids that it knows them by")
+                    .as("a member that joined later knows its peers by other IDs")
                     .isSameAs(joined);
         }
     }

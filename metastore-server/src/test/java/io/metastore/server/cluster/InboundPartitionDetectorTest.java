@@ -15,12 +15,12 @@ class InboundPartitionDetectorTest {
     private Set<Long> oneWay = Set.of();
     private boolean refused;
     private Duration now = Duration.ZERO;
-    private final List<Long> handedOverAtSeconds = new ArrayList<>();
+    private final List<Long> transferTimesSeconds = new ArrayList<>();
     private final InboundPartitionDetector leader = new InboundPartitionDetector(
             () -> votersLed,
             member -> oneWay.contains(member),
             () -> now.toNanos(),
-            () -> !refused && handedOverAtSeconds.add(now.toSeconds()));
+            () -> !refused && transferTimesSeconds.add(now.toSeconds()));
 
     private void pass(long seconds) {
         for (long i = Duration.ofSeconds(seconds).dividedBy(InboundPartitionDetector.INTERVAL); i > 0; i--) {
@@ -35,7 +35,7 @@ class InboundPartitionDetectorTest {
         oneWay = Set.of(2L, 3L);
         pass(6);
 
-        assertThat(handedOverAtSeconds).containsExactly(15L);
+        assertThat(transferTimesSeconds).containsExactly(15L);
     }
 
     @Test
@@ -48,7 +48,7 @@ class InboundPartitionDetectorTest {
         oneWay = Set.of(2L, 3L);
         pass(60);
 
-        assertThat(handedOverAtSeconds).isEmpty();
+        assertThat(transferTimesSeconds).isEmpty();
     }
 
     @Test
@@ -59,7 +59,7 @@ class InboundPartitionDetectorTest {
         votersLed = THREE;
         pass(6);
 
-        assertThat(handedOverAtSeconds).containsExactly(15L);
+        assertThat(transferTimesSeconds).containsExactly(15L);
     }
 
     @Test
@@ -69,7 +69,7 @@ class InboundPartitionDetectorTest {
         oneWay = Set.of(2L, 3L);
         pass(4);
 
-        assertThat(handedOverAtSeconds).isEmpty();
+        assertThat(transferTimesSeconds).isEmpty();
     }
 
     @Test
@@ -80,7 +80,7 @@ class InboundPartitionDetectorTest {
         refused = false;
         pass(1);
 
-        assertThat(handedOverAtSeconds).containsExactly(20L);
+        assertThat(transferTimesSeconds).containsExactly(20L);
     }
 
     @Test
@@ -91,12 +91,12 @@ class InboundPartitionDetectorTest {
         pass(1);
         votersLed = THREE;
         pass(200);
-        assertThat(handedOverAtSeconds).containsExactly(5L, 17L, 37L, 77L, 137L, 197L);
+        assertThat(transferTimesSeconds).containsExactly(5L, 17L, 37L, 77L, 137L, 197L);
 
         oneWay = Set.of();
         pass(1);
         oneWay = Set.of(2L, 3L);
         pass(6);
-        assertThat(handedOverAtSeconds).endsWith(213L);
+        assertThat(transferTimesSeconds).endsWith(213L);
     }
 }

@@ -155,7 +155,7 @@ class LivenessTest {
         String key = "key" + history.size();
         onLeader(leader -> leader.put(key));
         for (LocalMember member : cluster.members()) {
-            Eventually.await(LocalCluster.BOUND, () -> member.name() + " has the write", () -> member.hasHere(key));
+            Eventually.await(LocalCluster.BOUND, () -> member.name() + " has the write", () -> member.hasLocally(key));
         }
     }
 

@@ -70,7 +70,7 @@ final class LocalCluster implements AutoCloseable {
         }
 
         /** Checks for the key with a serializable read of this member's local state. */
-        boolean hasHere(String key) {
+        boolean hasLocally(String key) {
             return has(key, true);
         }
 
@@ -222,10 +222,10 @@ final class LocalCluster implements AutoCloseable {
     /** Returns the status and body of the HTTP response. */
     static String get(String address, String path) {
         URI uri = URI.create("http://" + address + path);
-        HttpResponse<String> answer = HttpClient.newHttpClient()
+        HttpResponse<String> response = HttpClient.newHttpClient()
                 .sendAsync(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
                 .orTimeout(20, TimeUnit.SECONDS)
                 .join();
-        return answer.statusCode() + " " + answer.body();
+        return response.statusCode() + " " + response.body();
     }
 }

@@ -185,7 +185,7 @@ class LocalClusterTest {
             links.narrow();
             List<ListenableFuture<PutResponse>> puts = List.of(putMib(leader), putMib(follower));
             // Three connections block: from the leader to both followers, and from one follower to the leader.
-            Eventually.await(LocalCluster.BOUND, () -> "entries that are held up", () -> links.full() == 3);
+            Eventually.await(LocalCluster.BOUND, () -> "the links are congested with entries", () -> links.full() == 3);
 
             // The read completes once a majority has received a heartbeat.
             assertThat(leader.has("before")).isTrue();
@@ -225,14 +225,14 @@ class LocalClusterTest {
         start(2);
         cluster.awaitLeader().put("before");
         LocalMember left = cluster.awaitFollower();
-        Eventually.await(LocalCluster.BOUND, () -> "it has all", () -> left.hasHere("before"));
+        Eventually.await(LocalCluster.BOUND, () -> "the member catches up", () -> left.hasLocally("before"));
         cluster.stop(cluster.awaitLeader());
 
-        Eventually.await(LocalCluster.BOUND, () -> "it misses the leader", () -> left.get("/health")
+        Eventually.await(LocalCluster.BOUND, () -> "the member reports that it has no leader", () -> left.get("/health")
                 .equals("503 {\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n"));
         assertThat(left.get("/health?serializable=true")).startsWith("200 ");
         assertThat(left.get("/livez")).isEqualTo("200 ok\n");
-        assertThat(left.hasHere("before")).isTrue();
+        assertThat(left.hasLocally("before")).isTrue();
         assertThatThrownBy(() -> left.has("before")).isInstanceOf(StatusRuntimeException.class);
         assertThatThrownBy(() -> KVGrpc.newBlockingStub(left.channel())
                         .withInterceptors(needsLeader())
@@ -487,7 +487,7 @@ class LocalClusterTest {
         starter.setDaemon(true);
         starter.start();
         try {
-            Eventually.await(LocalCluster.BOUND, () -> "no answer", () -> LocalCluster.get(metrics, "/livez")
+            Eventually.await(LocalCluster.BOUND, () -> "/livez responds", () -> LocalCluster.get(metrics, "/livez")
                     .equals("200 ok\n"));
             assertThat(LocalCluster.get(metrics, "/health")).startsWith("503").contains("RAFT NO LEADER");
             assertThat(LocalCluster.get(metrics, "/health?serializable=true")).startsWith("200");

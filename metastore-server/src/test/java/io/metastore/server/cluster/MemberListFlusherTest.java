@@ -38,7 +38,7 @@ class MemberListFlusherTest {
     void everyMemberListChangeIsFlushed() {
         put(1, "a");
         durable.tick();
-        assertThat(flushes).as("of one that is alone").hasValue(0);
+        assertThat(flushes).as("flushes in a single-member cluster").hasValue(0);
 
         put(2, "");
         durable.tick();
@@ -67,10 +67,10 @@ class MemberListFlusherTest {
         put(2, "b");
         hasFreeSpace.set(false);
         durable.tick();
-        assertThat(flushes).as("without room").hasValue(0);
+        assertThat(flushes).as("flushes while the disk is full").hasValue(0);
 
         hasFreeSpace.set(true);
         durable.tick();
-        assertThat(flushes).as("with room again").hasValue(1);
+        assertThat(flushes).as("flushes after space is freed").hasValue(1);
     }
 }

@@ -17,10 +17,10 @@ class MemberRemovalMonitorTest {
     private final Set<Long> needed = new HashSet<>(Set.of(1L, 2L, 3L));
     private final List<Long> kept = new ArrayList<>();
     private final List<Long> cutOff = new ArrayList<>();
-    private final AtomicBoolean lastWithVote = new AtomicBoolean();
+    private final AtomicBoolean lastVoter = new AtomicBoolean();
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final MemberRemovalMonitor monitor = new MemberRemovalMonitor(
-            SELF, () -> removed, needed::contains, lastWithVote::get, kept::add, cutOff::add, () -> stopped.set(true));
+            SELF, () -> removed, needed::contains, lastVoter::get, kept::add, cutOff::add, () -> stopped.set(true));
 
     @Test
     void removedPeerIsDisconnectedOnceRaftNoLongerNeedsIt() {
@@ -51,11 +51,11 @@ class MemberRemovalMonitorTest {
     void soleVoterRunsUntilThereIsAnotherVoter() {
         removed.add(SELF);
         needed.remove(SELF);
-        lastWithVote.set(true);
+        lastVoter.set(true);
         monitor.tick();
         assertThat(stopped).isFalse();
 
-        lastWithVote.set(false);
+        lastVoter.set(false);
         monitor.tick();
         assertThat(stopped).isTrue();
     }
@@ -64,13 +64,13 @@ class MemberRemovalMonitorTest {
     @Test
     void soleVoterKeepsRunningWithoutATimeLimit() {
         removed.add(SELF);
-        lastWithVote.set(true);
+        lastVoter.set(true);
         for (int tick = 0; tick <= MemberRemovalMonitor.TIMEOUT_TICKS; tick++) {
             monitor.tick();
         }
         assertThat(stopped).isFalse();
 
-        lastWithVote.set(false);
+        lastVoter.set(false);
         monitor.tick();
         assertThat(stopped).isFalse();
 

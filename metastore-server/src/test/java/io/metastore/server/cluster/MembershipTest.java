@@ -89,7 +89,7 @@ class MembershipTest {
                 == 2;
     }
 
-    private static void moveLead(LocalMember from, LocalMember to) {
+    private static void transferLeadership(LocalMember from, LocalMember to) {
         var unused = MaintenanceGrpc.newBlockingStub(from.channel())
                 .withDeadlineAfter(20, TimeUnit.SECONDS)
                 .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(to.id()).build());
@@ -98,9 +98,9 @@ class MembershipTest {
     @Test
     void whileAMemberIsDownOnlyItsOwnRemovalIsAllowed() throws Exception {
         cluster = new LocalCluster(directory, 3, Map.of());
-        LocalMember away = cluster.awaitFollower();
-        long awayId = away.id();
-        cluster.stop(away);
+        LocalMember offline = cluster.awaitFollower();
+        long offlineId = offline.id();
+        cluster.stop(offline);
         LocalMember leader = cluster.awaitLeader();
         long neededId = cluster.awaitFollower().id();
 
@@ -111,7 +111,7 @@ class MembershipTest {
         assertThat(allowed).isFalse();
         assertThatThrownBy(() -> remove(leader, neededId)).hasMessageContaining(EtcdError.UNHEALTHY.text());
         assertThatThrownBy(() -> add(leader, "m4")).hasMessageContaining(EtcdError.UNHEALTHY.text());
-        assertThat(remove(leader, awayId)).hasSize(2);
+        assertThat(remove(leader, offlineId)).hasSize(2);
     }
 
     @Test
@@ -127,7 +127,7 @@ class MembershipTest {
         LocalMember learner = cluster.join("m2");
 
         assertThat(learner.status().getIsLearner()).isTrue();
-        Eventually.await(LocalCluster.BOUND, () -> "the learner has all", () -> learner.hasHere("before"));
+        Eventually.await(LocalCluster.BOUND, () -> "the learner catches up", () -> learner.hasLocally("before"));
         assertThatThrownBy(() -> learner.has("before"))
                 .hasMessageContaining(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
         RangeRequest serializable = RangeRequest.newBuilder()
@@ -145,16 +145,16 @@ class MembershipTest {
                         .snapshot(SnapshotRequest.getDefaultInstance())
                         .next()
                         .getVersion())
-                .as("of a snapshot that it sends")
+                .as("version of the learner's snapshot")
                 .isEqualTo("3.7.0");
         assertThat(learner.get("/readyz/non_learner"))
                 .startsWith("503 [-]non_learner failed: not supported for learner\n");
-        assertThatThrownBy(() -> moveLead(first, learner)).hasMessageContaining(EtcdError.BAD_LEADER_TRANSFEREE.text());
+        assertThatThrownBy(() -> transferLeadership(first, learner)).hasMessageContaining(EtcdError.BAD_LEADER_TRANSFEREE.text());
         Eventually.answer(LocalCluster.BOUND, () -> promote(first, added.getID()));
-        Eventually.await(LocalCluster.BOUND, () -> "it knows", () -> learner.has("before"));
+        Eventually.await(LocalCluster.BOUND, () -> "the promoted member serves reads", () -> learner.has("before"));
         learner.put("by the new voter");
         // The promoted learner can become the leader.
-        moveLead(first, learner);
+        transferLeadership(first, learner);
         assertThat(cluster.awaitLeader()).isEqualTo(learner);
         assertThatThrownBy(() -> promote(first, added.getID()))
                 .hasMessageContaining(EtcdError.MEMBER_NOT_LEARNER.text());
@@ -171,7 +171,7 @@ class MembershipTest {
 
         Eventually.answer(LocalCluster.BOUND, () -> promote(follower, added));
 
-        Eventually.await(LocalCluster.BOUND, () -> "it has a vote", () -> !learner.status()
+        Eventually.await(LocalCluster.BOUND, () -> "the learner becomes a voter", () -> !learner.status()
                 .getIsLearner());
     }
 
@@ -183,7 +183,7 @@ class MembershipTest {
         cluster.stop(cluster.join("m3"));
         leader.put("while it is away");
 
-        assertThat(cluster.join("m3").hasHere("while it is away")).isTrue();
+        assertThat(cluster.join("m3").hasLocally("while it is away")).isTrue();
     }
 
     @Test
@@ -195,9 +195,9 @@ class MembershipTest {
 
         LocalMember learner = cluster.join("m2", Map.of(Flag.PROMOTE_WHEN_READY, "true"));
 
-        Eventually.await(LocalCluster.BOUND, () -> "it has a vote", () -> !learner.status()
+        Eventually.await(LocalCluster.BOUND, () -> "the learner becomes a voter", () -> !learner.status()
                 .getIsLearner());
-        Eventually.await(LocalCluster.BOUND, () -> "it serves", () -> learner.has("before"));
+        Eventually.await(LocalCluster.BOUND, () -> "the member serves reads", () -> learner.has("before"));
         learner.put("by the new voter");
     }
 
@@ -223,10 +223,10 @@ class MembershipTest {
     void aMemberThatMovesIsReachedAtItsNewAddress() throws Exception {
         cluster = new LocalCluster(
                 directory, 2, Map.of(Flag.STORAGE_ENGINE, "rocksdb", Flag.STRICT_RECONFIG_CHECK, "false"));
-        LocalMember stays = cluster.awaitLeader();
+        LocalMember survivor = cluster.awaitLeader();
         LocalMember moves = cluster.awaitFollower();
         long id = moves.id();
-        var unused = stays.cluster()
+        var unused = survivor.cluster()
                 .memberUpdate(MemberUpdateRequest.newBuilder()
                         .setID(id)
                         .addPeerURLs(cluster.newPeerUrl(moves.name()))
@@ -237,9 +237,9 @@ class MembershipTest {
 
         assertThat(moved.id()).isEqualTo(id);
         if (cluster.awaitLeader() == moved) {
-            moveLead(moved, stays);
+            transferLeadership(moved, survivor);
         }
-        stays.put("after");
+        survivor.put("after");
     }
 
     @Test
@@ -331,18 +331,18 @@ class MembershipTest {
         cluster.stop(initial);
         Files.move(directory.resolve("m1"), directory.resolve("lost"));
         String alone = "m1=" + initial.peerUrl();
-        Map<Flag, String> asAtFirst = Map.of(Flag.INITIAL_CLUSTER, alone, Flag.INITIAL_CLUSTER_STATE, "new");
+        Map<Flag, String> originalFlags = Map.of(Flag.INITIAL_CLUSTER, alone, Flag.INITIAL_CLUSTER_STATE, "new");
 
         // The member fails either during startup or just after it.
         assertThatThrownBy(() ->
-                        cluster.join("m1", asAtFirst).server().whenTerminated().get(30, TimeUnit.SECONDS))
+                        cluster.join("m1", originalFlags).server().whenTerminated().get(30, TimeUnit.SECONDS))
                 .cause()
                 .hasMessageContaining("its data is gone");
 
         cluster.members().stream().filter(member -> member != other).findFirst().ifPresent(cluster::stop);
         cluster.failures.clear();
-        assertThatThrownBy(() -> cluster.join("m1", asAtFirst))
-                .as("what has come there since is not its data")
+        assertThatThrownBy(() -> cluster.join("m1", originalFlags))
+                .as("data written since the loss does not allow a rejoin")
                 .cause()
                 .hasMessageContaining("its data is gone");
     }

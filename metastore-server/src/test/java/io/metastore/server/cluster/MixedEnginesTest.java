@@ -36,7 +36,7 @@ class MixedEnginesTest {
                 LocalMember follower = cluster.join("m2", Map.of(Flag.STORAGE_ENGINE, followerEngine));
                 assertThat(directory.resolve("m2/member/raft/snapshot"))
                         .isDirectoryRecursivelyContaining(file -> file.endsWith(leaderFile));
-                assertThat(follower.hasHere("k0")).isTrue();
+                assertThat(follower.hasLocally("k0")).isTrue();
                 assertThat(follower.status().getHeader().getRevision()).isEqualTo(4);
                 cluster.stop(follower);
             }

@@ -23,7 +23,7 @@ final class NarrowLinks implements AutoCloseable {
     private static final int PIECE_BYTES = 16 << 10;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final Queue<ServerSocket> doors = new ConcurrentLinkedQueue<>();
+    private final Queue<ServerSocket> listeners = new ConcurrentLinkedQueue<>();
     private boolean narrow;
     private int full;
 
@@ -31,9 +31,9 @@ final class NarrowLinks implements AutoCloseable {
     String before(String url) {
         int port = FreePorts.next();
         try {
-            ServerSocket door = new ServerSocket(URI.create(url).getPort(), 0, InetAddress.getLoopbackAddress());
-            doors.add(door);
-            threads.execute(() -> accept(door, port));
+            ServerSocket listener = new ServerSocket(URI.create(url).getPort(), 0, InetAddress.getLoopbackAddress());
+            listeners.add(listener);
+            threads.execute(() -> accept(listener, port));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -54,10 +54,10 @@ final class NarrowLinks implements AutoCloseable {
         return full;
     }
 
-    private void accept(ServerSocket door, int port) {
+    private void accept(ServerSocket listener, int port) {
         try {
             while (true) {
-                Socket caller = door.accept();
+                Socket caller = listener.accept();
                 threads.execute(() -> serve(caller, port));
             }
         } catch (IOException closed) {
@@ -70,14 +70,14 @@ final class NarrowLinks implements AutoCloseable {
                 Socket member = new Socket(InetAddress.getLoopbackAddress(), port)) {
             caller.setTcpNoDelay(true);
             member.setTcpNoDelay(true);
-            threads.execute(() -> passAnswers(member, caller));
-            passCalls(caller, member);
+            threads.execute(() -> forwardResponses(member, caller));
+            forwardRequests(caller, member);
         } catch (IOException | InterruptedException ended) {
             // Both sides see the connection close.
         }
     }
 
-    private void passCalls(Socket caller, Socket member) throws IOException, InterruptedException {
+    private void forwardRequests(Socket caller, Socket member) throws IOException, InterruptedException {
         InputStream in = caller.getInputStream();
         byte[] piece = new byte[PIECE_BYTES];
         int passed = 0;
@@ -99,7 +99,7 @@ final class NarrowLinks implements AutoCloseable {
         return narrow ? passed : 0;
     }
 
-    private static void passAnswers(Socket member, Socket caller) {
+    private static void forwardResponses(Socket member, Socket caller) {
         try (member;
                 caller) {
             member.getInputStream().transferTo(caller.getOutputStream());
@@ -110,8 +110,8 @@ final class NarrowLinks implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (ServerSocket door : doors) {
-            door.close();
+        for (ServerSocket listener : listeners) {
+            listener.close();
         }
         threads.shutdownNow();
     }

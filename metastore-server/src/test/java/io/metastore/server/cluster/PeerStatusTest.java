@@ -43,8 +43,8 @@ class PeerStatusTest {
                     }
 
                     @Override
-                    public void failed(Exception why) {
-                        responses.add(((PeerException) why).kind());
+                    public void failed(Exception cause) {
+                        responses.add(((PeerException) cause).kind());
                     }
                 });
     }

@@ -46,9 +46,9 @@ class FlagsIT {
     @TempDir
     Path directory;
 
-    private record Ended(int code, String out, String err) {}
+    private record ProcessResult(int code, String out, String err) {}
 
-    private Ended run(String binary, List<String> arguments) throws IOException, InterruptedException {
+    private ProcessResult run(String binary, List<String> arguments) throws IOException, InterruptedException {
         Path out = directory.resolve("out");
         Path err = directory.resolve("err");
         List<String> command = new ArrayList<>(List.of(binary));
@@ -58,8 +58,8 @@ class FlagsIT {
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile())
                 .start();
-        assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s ends", command).isTrue();
-        return new Ended(
+        assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("%s exits", command).isTrue();
+        return new ProcessResult(
                 process.exitValue(),
                 Files.readString(out, StandardCharsets.UTF_8),
                 Files.readString(err, StandardCharsets.UTF_8));
@@ -92,14 +92,14 @@ class FlagsIT {
 
     @Test
     void everyEtcdFlagExistsWithSameDefault() throws Exception {
-        Map<String, String> etcds = flagsIn(run(etcd(), List.of("--help")).out());
-        assertThat(etcds).hasSizeGreaterThan(100);
-        ONLY_IN_HELP.forEach(etcds::remove);
+        Map<String, String> etcdDefaults = flagsIn(run(etcd(), List.of("--help")).out());
+        assertThat(etcdDefaults).hasSizeGreaterThan(100);
+        ONLY_IN_HELP.forEach(etcdDefaults::remove);
 
-        assertThat(etcdsFlags().stream().map(Flag::flagName)).containsExactlyInAnyOrderElementsOf(etcds.keySet());
+        assertThat(etcdsFlags().stream().map(Flag::flagName)).containsExactlyInAnyOrderElementsOf(etcdDefaults.keySet());
         for (Flag flag : etcdsFlags()) {
             if (!DEFAULTS_NOT_IN_HELP.contains(flag)) {
-                assertThat(etcds.get(flag.flagName()))
+                assertThat(etcdDefaults.get(flag.flagName()))
                         .as(flag.flagName())
                         .isEqualTo(DEFAULTS_WORDED_DIFFERENTLY.getOrDefault(flag, flag.defaultValue()));
             }
@@ -117,14 +117,14 @@ class FlagsIT {
         }
         arguments.add("--version");
 
-        Ended there = run(etcd(), arguments);
-        Ended here = run(metastore(), arguments);
+        ProcessResult etcdResult = run(etcd(), arguments);
+        ProcessResult here = run(metastore(), arguments);
 
-        assertThat(there.err()).isEmpty();
-        assertThat(there.code()).isZero();
+        assertThat(etcdResult.err()).isEmpty();
+        assertThat(etcdResult.code()).isZero();
         assertThat(here.code()).isZero();
         assertThat(here.out().lines().map(line -> line.replaceAll(":.*", "")))
-                .containsExactlyElementsOf(there.out()
+                .containsExactlyElementsOf(etcdResult.out()
                         .lines()
                         .map(line -> line.replaceAll(":.*", ""))
                         .toList());
@@ -132,7 +132,7 @@ class FlagsIT {
 
     @Test
     void helpListsEveryFlag() throws Exception {
-        Ended help = run(metastore(), List.of("--help"));
+        ProcessResult help = run(metastore(), List.of("--help"));
 
         assertThat(help.code()).isZero();
         assertThat(flagsIn(help.out()))
@@ -154,12 +154,12 @@ class FlagsIT {
                 List.of("--initial-cluster-state=foo"),
                 List.of("--discovery-fallback=foo"),
                 List.of("---x"))) {
-            Ended there = run(etcd(), wrong);
-            Ended here = run(metastore(), wrong);
+            ProcessResult etcdResult = run(etcd(), wrong);
+            ProcessResult here = run(metastore(), wrong);
 
-            assertThat(here.code()).as("%s", wrong).isEqualTo(there.code()).isEqualTo(2);
+            assertThat(here.code()).as("%s", wrong).isEqualTo(etcdResult.code()).isEqualTo(2);
             assertThat(here.err().lines().findFirst())
-                    .isEqualTo(there.err().lines().findFirst());
+                    .isEqualTo(etcdResult.err().lines().findFirst());
         }
     }
 
@@ -178,11 +178,11 @@ class FlagsIT {
                 List.of("--discovery-srv=example.org", "--initial-cluster=default=http://localhost:2380"),
                 List.of("--feature-gates=LeaseCheckpointPersist=true"),
                 List.of("--config-file=/no/such/file"))) {
-            Ended there = run(etcd(), wrong);
-            Ended here = run(metastore(), wrong);
+            ProcessResult etcdResult = run(etcd(), wrong);
+            ProcessResult here = run(metastore(), wrong);
 
-            assertThat(here.code()).as("%s", wrong).isEqualTo(there.code()).isEqualTo(1);
-            assertThat(errorIn(here.err())).isEqualTo(errorIn(there.err()));
+            assertThat(here.code()).as("%s", wrong).isEqualTo(etcdResult.code()).isEqualTo(1);
+            assertThat(errorIn(here.err())).isEqualTo(errorIn(etcdResult.err()));
         }
     }
 

@@ -133,7 +133,7 @@ class ArgumentsTest {
         assertThat(warnings("--max-snapshots=5"))
                 .containsExactly("--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.");
         assertThat(warnings("--pre-vote", "--compact-hash-check-time=60s", "--backend-batch-limit=0"))
-                .as("what is set to its default is what was asked for")
+                .as("warnings for flags set to their defaults")
                 .isEmpty();
     }
 

@@ -193,7 +193,7 @@ class ServerConfigTest {
     }
 
     @Test
-    void environmentSetsWhatNoFlagSets() throws Exception {
+    void environmentAppliesToUnsetFlags() throws Exception {
         assertThat(config(Map.of("ETCD_MAX_TXN_OPS", "7")).maxTxnOps()).isEqualTo(7);
     }
 
@@ -369,7 +369,7 @@ class ServerConfigTest {
     }
 
     /** Settings that some other flags need in order to have an effect. */
-    private static final String[] COMPANIONS = {
+    private static final String[] PREREQUISITE_FLAGS = {
         "--advertise-client-urls=http://127.0.0.1:1",
         "--cert-file=c",
         "--key-file=k",
@@ -400,13 +400,13 @@ class ServerConfigTest {
 
     @Test
     void everySupportedFlagChangesTheConfiguration() throws Exception {
-        ServerConfig without = config(COMPANIONS);
+        ServerConfig without = config(PREREQUISITE_FLAGS);
         for (Flag flag : Flag.values()) {
             if (flag.effect().kind() == FlagEffect.Kind.SERVED
                     && flag.group() != FlagGroup.START
                     && !SETTLED.contains(flag)) {
-                String[] with = Arrays.copyOf(COMPANIONS, COMPANIONS.length + 1);
-                with[COMPANIONS.length] = "--%s=%s".formatted(flag.flagName(), another(flag));
+                String[] with = Arrays.copyOf(PREREQUISITE_FLAGS, PREREQUISITE_FLAGS.length + 1);
+                with[PREREQUISITE_FLAGS.length] = "--%s=%s".formatted(flag.flagName(), another(flag));
                 assertThat(config(with)).as(flag.flagName()).isNotEqualTo(without);
             }
         }

@@ -98,7 +98,7 @@ class ConsoleTest {
             for (Map<String, String> headers : crossSite) {
                 for (String path : List.of("v3/kv/txn", "v3/kv/%74xn", "v3/auth/authenticate", "api/children")) {
                     for (String method : List.of("POST", "OPTIONS")) {
-                        RawHttp.Answer response =
+                        RawHttp.Response response =
                                 http.exchange(method, "/console/" + path, headers, PUT_A.getBytes(UTF_8));
                         assertThat(response.status())
                                 .as("%s %s %s", method, path, headers)
@@ -278,12 +278,12 @@ class ConsoleTest {
     }
 
     private JsonObject query(String name, String body) throws IOException {
-        RawHttp.Answer response = post("api/" + name, body);
+        RawHttp.Response response = post("api/" + name, body);
         assertThat(response.status()).as(response.body()).isEqualTo(200);
         return JsonParser.parseString(response.body()).getAsJsonObject();
     }
 
-    private RawHttp.Answer post(String path, String body) throws IOException {
+    private RawHttp.Response post(String path, String body) throws IOException {
         Map<String, String> headers =
                 token.isEmpty() ? Map.of(MARKER, "1") : Map.of(MARKER, "1", "Authorization", token);
         try (RawHttp http = connect()) {

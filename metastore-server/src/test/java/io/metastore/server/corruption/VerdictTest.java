@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(10)
 class VerdictTest {
     private static final long SELF = 1;
-    private static final KvHash MINE = new KvHash(100, 5, 20);
+    private static final KvHash LOCAL_HASH = new KvHash(100, 5, 20);
     private static final KvHash LATER = new KvHash(300, 8, 25);
 
     private static PeerHash reported(long member, int hash) {
-        return new PeerHash.Told(member, hash, MINE.compactRevision(), MINE.hashRevision());
+        return new PeerHash.Told(member, hash, LOCAL_HASH.compactRevision(), LOCAL_HASH.hashRevision());
     }
 
     private static PeerHash silent(long member) {
@@ -23,11 +23,11 @@ class VerdictTest {
     }
 
     private static Verdict ofCompaction(PeerHash... others) {
-        return Verdict.ofCompaction(SELF, MINE, List.of(others));
+        return Verdict.ofCompaction(SELF, LOCAL_HASH, List.of(others));
     }
 
     private static Verdict ofStates(PeerHash... others) {
-        return Verdict.ofStates(SELF, MINE, LATER, List.of(others));
+        return Verdict.ofStates(SELF, LOCAL_HASH, LATER, List.of(others));
     }
 
     @Test
@@ -83,9 +83,9 @@ class VerdictTest {
 
     @Test
     void leaderWithAnUnstableHashReportsItselfCorrupt() {
-        KvHash again = new KvHash(101, MINE.compactRevision(), MINE.hashRevision());
+        KvHash again = new KvHash(101, LOCAL_HASH.compactRevision(), LOCAL_HASH.hashRevision());
 
-        assertThat(Verdict.ofStates(SELF, MINE, again, List.of(reported(2, 100)))
+        assertThat(Verdict.ofStates(SELF, LOCAL_HASH, again, List.of(reported(2, 100)))
                         .accused())
                 .containsExactly(SELF);
     }

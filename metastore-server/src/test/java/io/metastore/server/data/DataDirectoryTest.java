@@ -111,7 +111,7 @@ class DataDirectoryTest {
     void aMemberIsNewUntilItServes() throws Exception {
         try (DataDirectory data = DataDirectory.open(directory)) {
             assertThat(data.isNew())
-                    .as("one that was there before this was noted")
+                    .as("a directory without the new-member marker")
                     .isFalse();
             data.noteNew();
         }

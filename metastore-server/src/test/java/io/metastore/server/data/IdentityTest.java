@@ -20,11 +20,11 @@ class IdentityTest {
         try (DataDirectory data = DataDirectory.open(directory)) {
             IDENTITY.write(data);
             assertThat(Identity.read(data)).isEqualTo(IDENTITY);
-            byte[] sound = Files.readAllBytes(data.identityFile());
-            for (int at = 0; at < sound.length; at++) {
-                assertRefusedOrTheSame(data, Arrays.copyOf(sound, at));
+            byte[] intact = Files.readAllBytes(data.identityFile());
+            for (int at = 0; at < intact.length; at++) {
+                assertRefusedOrTheSame(data, Arrays.copyOf(intact, at));
                 for (int bit = 0; bit < Byte.SIZE; bit++) {
-                    byte[] flipped = sound.clone();
+                    byte[] flipped = intact.clone();
                     flipped[at] ^= (byte) (1 << bit);
                     assertRefusedOrTheSame(data, flipped);
                 }

@@ -47,7 +47,7 @@ class SpaceAlarmTest {
         return outcome;
     }
 
-    private void agree(Command command) {
+    private void applyCommitted(Command command) {
         long index = state.appliedIndex() + 1;
         Outcome outcome = state.apply(command, index, 1);
         state.commit(index, 1);
@@ -66,18 +66,18 @@ class SpaceAlarmTest {
     @Test
     void isRaisedOnceHoweverManyPutsAreRefused() {
         refusePuts(10);
-        assertThat(commands).as("while it is on its way").hasSize(1);
+        assertThat(commands).as("while the proposal is in flight").hasSize(1);
 
-        agree(commands.get(0));
+        applyCommitted(commands.get(0));
         refusePuts(10);
-        assertThat(commands).as("while it stands").hasSize(1);
+        assertThat(commands).as("while the alarm is active").hasSize(1);
     }
 
     @Test
     void isRaisedAgainWhenItWasDisarmedTooEarly() {
         refusePuts(1);
-        agree(commands.get(0));
-        agree(new Command.Alarm(AlarmRequest.newBuilder()
+        applyCommitted(commands.get(0));
+        applyCommitted(new Command.Alarm(AlarmRequest.newBuilder()
                 .setAction(AlarmAction.DEACTIVATE)
                 .setMemberID(SELF)
                 .setAlarm(AlarmType.NOSPACE)
@@ -92,20 +92,20 @@ class SpaceAlarmTest {
     @Test
     void isRaisedForAFullDiskWithoutLocalWrites() {
         alarm.follow();
-        assertThat(commands).as("with room").isEmpty();
+        assertThat(commands).as("with free space").isEmpty();
 
         diskFull.set(true);
         alarm.follow();
         alarm.follow();
-        assertThat(commands).as("while it is on its way").hasSize(1);
+        assertThat(commands).as("while the proposal is in flight").hasSize(1);
 
         submitted.get(0).completeExceptionally(new IllegalStateException("no leader"));
         alarm.follow();
-        assertThat(commands).as("when it was not agreed on").hasSize(2);
+        assertThat(commands).as("after the proposal failed").hasSize(2);
 
-        agree(commands.get(1));
+        applyCommitted(commands.get(1));
         alarm.follow();
-        assertThat(commands).as("while it stands").hasSize(2);
+        assertThat(commands).as("while the alarm is active").hasSize(2);
     }
 
     @Test

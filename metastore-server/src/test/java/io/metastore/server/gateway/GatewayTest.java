@@ -11,7 +11,7 @@ import io.metastore.server.ProcFs;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.http.RawHttp;
-import io.metastore.server.http.RawHttp.Answer;
+import io.metastore.server.http.RawHttp.Response;
 import io.metastore.server.http.RawWebSocket;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
@@ -71,7 +71,7 @@ class GatewayTest {
     @Test
     void putAndGetShareAConnection() throws Exception {
         try (RawHttp http = connect()) {
-            Answer put = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
+            Response put = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"Yg==\"}");
             assertThat(put.status()).isEqualTo(200);
             assertThat(put.headers())
                     .containsEntry("content-type", "application/json")
@@ -95,12 +95,12 @@ class GatewayTest {
             }
             http.sendRaw(all.toString().getBytes(ISO_8859_1));
             for (int i = 0; i < 50; i++) {
-                String body = http.readAnswer("POST").body();
+                String body = http.readResponse("POST").body();
                 assertThat(body).contains("\"revision\":\"" + (i + 2) + "\"");
                 if (i > 0) {
                     assertThat(body).contains("\"value\":\"" + base64("v" + (i - 1)) + "\"");
                 }
-                assertThat(http.readAnswer("OPTIONS").body()).isEmpty();
+                assertThat(http.readResponse("OPTIONS").body()).isEmpty();
             }
         }
     }
@@ -132,20 +132,20 @@ class GatewayTest {
             watch.send("POST", "/v3/watch", Map.of(), WATCH.getBytes(UTF_8));
             watch.readHead("POST");
             watch.readLine();
-            assertThat(Eventually.holds(Duration.ofSeconds(20), () -> isAskedAfter(port)))
+            assertThat(Eventually.holds(Duration.ofSeconds(20), () -> hasKeepaliveTimer(port)))
                     .isTrue();
         }
     }
 
     /** Returns whether a connection accepted on the port has the keepalive timer, number 2 in proc(5). */
-    private static boolean isAskedAfter(int port) {
+    private static boolean hasKeepaliveTimer(int port) {
         String accepted = "\\s*\\d+: \\p{XDigit}+:%04X \\S+ 01 \\S+ 02:.*".formatted(port);
         for (String table : new String[] {"/proc/net/tcp", "/proc/net/tcp6"}) {
             try {
                 if (Files.readAllLines(Path.of(table)).stream().anyMatch(line -> line.matches(accepted))) {
                     return true;
                 }
-            } catch (IOException notThere) {
+            } catch (IOException missingTable) {
                 // A kernel without IPv6.
             }
         }
@@ -271,7 +271,7 @@ class GatewayTest {
                 assertThat(http.exchange("POST", "/v3/kv/range", headers, range).status())
                         .isEqualTo(200);
             }
-            Answer wrong = http.exchange("POST", "/v3/kv/range", Map.of("Authorization", "nonsense"), range);
+            Response wrong = http.exchange("POST", "/v3/kv/range", Map.of("Authorization", "nonsense"), range);
             assertThat(wrong.status()).isEqualTo(401);
             assertThat(wrong.headers()).containsEntry("www-authenticate", "etcdserver: invalid auth token");
         }
@@ -283,7 +283,7 @@ class GatewayTest {
         http.post("/v3/auth/role/add", "{\"name\":\"root\"}");
         http.post("/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}");
         assertThat(http.post("/v3/auth/enable", "{}").status()).isEqualTo(200);
-        Answer login = http.post("/v3/auth/authenticate", "{\"name\":\"root\",\"password\":\"p\"}");
+        Response login = http.post("/v3/auth/authenticate", "{\"name\":\"root\",\"password\":\"p\"}");
         return login.body().replaceAll(".*\"token\":\"([^\"]+)\".*", "$1");
     }
 
@@ -317,12 +317,12 @@ class GatewayTest {
     @Test
     void bodySizeIsLimited() throws Exception {
         try (RawHttp http = connect()) {
-            Answer large = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"" + "QUJD".repeat(800_000) + "\"}");
+            Response large = http.post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"" + "QUJD".repeat(800_000) + "\"}");
             assertThat(large.status()).isEqualTo(429);
             assertThat(large.body())
                     .isEqualTo(
                             "{\"code\":8,\"message\":\"grpc: received message larger than max (2400008 vs. 2097152)\"}");
-            Answer endless = http.post("/v3/kv/put", "{\"x\":\"" + "a".repeat(20 << 20) + "\"}");
+            Response endless = http.post("/v3/kv/put", "{\"x\":\"" + "a".repeat(20 << 20) + "\"}");
             assertThat(endless.status()).isEqualTo(429);
             assertThat(http.post("/v3/kv/range", "{\"key\":\"YQ==\"}").status()).isEqualTo(200);
         }
@@ -335,7 +335,7 @@ class GatewayTest {
         for (String method : new String[] {"POST", "OPTIONS"}) {
             try (RawHttp http = connect()) {
                 http.sendRaw((method + rest).getBytes(ISO_8859_1));
-                assertThat(http.readAnswer(method).status()).isEqualTo(method.equals("POST") ? 400 : 200);
+                assertThat(http.readResponse(method).status()).isEqualTo(method.equals("POST") ? 400 : 200);
                 assertThat(http.readRaw()).isEqualTo(-1);
             }
         }
@@ -359,7 +359,7 @@ class GatewayTest {
         }
     }
 
-    private static Answer upgrade(RawHttp http) throws IOException {
+    private static Response upgrade(RawHttp http) throws IOException {
         return RawWebSocket.upgrade(http, "/v3/watch", "Sec-WebSocket-Protocol: Bearer, token");
     }
 
@@ -371,8 +371,8 @@ class GatewayTest {
             byte[] goingAway = {(byte) 0x88, (byte) 0x82, 0, 0, 0, 0, 3, (byte) 0xe9}; // masked with zeros
             http.sendRaw(goingAway);
 
-            for (int answered : new int[] {0x88, 2, 3, 0xe9, -1}) {
-                assertThat(http.readRaw()).isEqualTo(answered);
+            for (int expectedByte : new int[] {0x88, 2, 3, 0xe9, -1}) {
+                assertThat(http.readRaw()).isEqualTo(expectedByte);
             }
         }
     }
@@ -391,7 +391,7 @@ class GatewayTest {
                     "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n", 400);
             for (Map.Entry<String, Integer> answer : answers.entrySet()) {
                 http.sendRaw((request + answer.getKey() + "\r\n").getBytes(ISO_8859_1));
-                assertThat(http.readAnswer("GET").status()).isEqualTo(answer.getValue());
+                assertThat(http.readResponse("GET").status()).isEqualTo(answer.getValue());
             }
             assertThat(http.post("/v3/kv/range", "{\"key\":\"YQ==\"}").status()).isEqualTo(200);
         }
@@ -410,11 +410,11 @@ class GatewayTest {
                             .headers())
                     .doesNotContainKey("access-control-allow-origin");
             http.sendRaw("GET /health HTTP/1.1\r\nHost: evil:2379\r\n\r\n".getBytes(ISO_8859_1));
-            Answer refused = http.readAnswer("GET");
+            Response refused = http.readResponse("GET");
             assertThat(refused.status()).isEqualTo(421);
             assertThat(refused.body()).contains("etcd --host-whitelist \"evil\"");
             http.sendRaw("GET http://evil:2379/health HTTP/1.1\r\nHost: test\r\n\r\n".getBytes(ISO_8859_1));
-            assertThat(http.readAnswer("GET").status()).isEqualTo(421);
+            assertThat(http.readResponse("GET").status()).isEqualTo(421);
         }
     }
 
@@ -424,7 +424,7 @@ class GatewayTest {
         start(Map.of(Flag.HOST_WHITELIST, "", Flag.CORS, ""));
         try (RawHttp http = connect()) {
             http.sendRaw("GET /health HTTP/1.1\r\nHost: any:2379\r\n\r\n".getBytes(ISO_8859_1));
-            Answer answer = http.readAnswer("GET");
+            Response answer = http.readResponse("GET");
             assertThat(answer.status()).isEqualTo(200);
             assertThat(answer.headers()).containsEntry("access-control-allow-origin", "*");
         }
@@ -435,7 +435,7 @@ class GatewayTest {
         server.close();
         start(Map.of(Flag.ENABLE_GRPC_GATEWAY, "false"));
         try (RawHttp http = connect()) {
-            Answer answer = http.post("/v3/kv/range", "{}");
+            Response answer = http.post("/v3/kv/range", "{}");
             assertThat(answer.status()).isEqualTo(404);
             assertThat(answer.body()).isEqualTo("404 page not found\n");
         }

@@ -98,7 +98,7 @@ class ResponseMemoryTest {
 
         @Override
         public void end() {
-            throw new AssertionError("the end of a stream");
+            throw new AssertionError("unexpected end of stream");
         }
 
         @Override

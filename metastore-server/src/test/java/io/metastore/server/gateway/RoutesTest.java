@@ -85,9 +85,9 @@ class RoutesTest {
             for (Annotated each : annotated()) {
                 try (RawHttp http = new RawHttp(endpoint)) {
                     // Calls that would block time out quickly.
-                    RawHttp.Answer answer =
+                    RawHttp.Response response =
                             http.exchange("POST", each.path(), Map.of("Grpc-Timeout", "300m"), "{}".getBytes(UTF_8));
-                    assertThat(answer.body())
+                    assertThat(response.body())
                             .as(each.path())
                             .doesNotContain("Not Found")
                             .doesNotContain("Method Not Allowed")

@@ -12,15 +12,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class WebSocketCallsTest {
-    private final ManagedChannel nobody =
+    private final ManagedChannel unconnectedChannel =
             InProcessChannelBuilder.forName("nobody").build();
     private final EmbeddedChannel connection = new EmbeddedChannel(new WebSocketCalls(new Gateway.Parts(
-            nobody, 1, 1, new BodyMemory(new MemoryAccount(0)), new ResponseMemory(new MemoryAccount(0)))));
+            unconnectedChannel, 1, 1, new BodyMemory(new MemoryAccount(0)), new ResponseMemory(new MemoryAccount(0)))));
 
     @AfterEach
     void close() {
         connection.finishAndReleaseAll();
-        nobody.shutdownNow();
+        unconnectedChannel.shutdownNow();
     }
 
     @Test

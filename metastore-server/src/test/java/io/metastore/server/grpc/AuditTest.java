@@ -197,10 +197,10 @@ class AuditTest {
                         "$2b$");
     }
 
-    private record Collected<T>(BlockingQueue<T> answers) implements StreamObserver<T> {
+    private record Collected<T>(BlockingQueue<T> responses) implements StreamObserver<T> {
         @Override
-        public void onNext(T answer) {
-            answers.add(answer);
+        public void onNext(T response) {
+            responses.add(response);
         }
 
         @Override
@@ -210,35 +210,35 @@ class AuditTest {
         public void onCompleted() {}
 
         private T next() throws InterruptedException {
-            T answer = answers.poll(20, TimeUnit.SECONDS);
-            assertThat(answer).isNotNull();
-            return answer;
+            T response = responses.poll(20, TimeUnit.SECONDS);
+            assertThat(response).isNotNull();
+            return response;
         }
     }
 
     @Test
     void logsTheStartAndEndOfWatches() throws Exception {
-        Collected<WatchResponse> answers = new Collected<>(new LinkedBlockingQueue<>());
-        StreamObserver<WatchRequest> watch = WatchGrpc.newStub(network).watch(answers);
+        Collected<WatchResponse> responses = new Collected<>(new LinkedBlockingQueue<>());
+        StreamObserver<WatchRequest> watch = WatchGrpc.newStub(network).watch(responses);
         watch.onNext(WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
                         .setKey(copyFromUtf8("w"))
                         .setRangeEnd(copyFromUtf8("x")))
                 .build());
-        long id = answers.next().getWatchId();
+        long id = responses.next().getWatchId();
         assertThat(line("Watch/Watch", "\"event\":\"create\""))
                 .contains("\"watch\":" + id + ",", "{\"key\":\"w\",\"end\":\"x\"}", "\"code\":\"OK\"");
         watch.onNext(WatchRequest.newBuilder()
                 .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
                 .build());
-        assertThat(answers.next().getCanceled()).isTrue();
+        assertThat(responses.next().getCanceled()).isTrue();
         assertThat(line("Watch/Watch", "\"event\":\"cancel\"")).contains("{\"key\":\"w\",\"end\":\"x\"}", "\"OK\"");
         watch.onNext(WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
                         .setKey(copyFromUtf8("n"))
                         .setStartRevision(-1))
                 .build());
-        assertThat(answers.next().getCanceled()).isTrue();
+        assertThat(responses.next().getCanceled()).isTrue();
         assertThat(line("\"event\":\"create\"", "\"key\":\"n\"")).contains("\"reason\":", "\"code\":\"Canceled\"");
         watch.onError(new InterruptedException("the client goes away"));
         assertThat(line("Watch/Watch", "\"event\":\"close\"")).contains("\"code\":\"Canceled\"");
@@ -256,12 +256,12 @@ class AuditTest {
                 .getID();
         assertThat(line("LeaseGrant", "\"lease\":\"" + Long.toHexString(another) + "\""))
                 .contains("\"code\":\"OK\"");
-        Collected<LeaseKeepAliveResponse> beats = new Collected<>(new LinkedBlockingQueue<>());
+        Collected<LeaseKeepAliveResponse> keepAlives = new Collected<>(new LinkedBlockingQueue<>());
         StreamObserver<LeaseKeepAliveRequest> keepAlive =
-                LeaseGrpc.newStub(network).leaseKeepAlive(beats);
+                LeaseGrpc.newStub(network).leaseKeepAlive(keepAlives);
         for (int i = 0; i < 5; i++) {
             keepAlive.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
-            assertThat(beats.next().getID()).isEqualTo(lease);
+            assertThat(keepAlives.next().getID()).isEqualTo(lease);
         }
         keepAlive.onCompleted();
         assertThat(line("LeaseKeepAlive", "\"event\":\"close\"")).contains("\"lease\":\"abc\"");
@@ -342,24 +342,24 @@ class AuditTest {
         assertThat(connected.hasHeader()).isTrue();
         Scrape before = Scrape.of(endpoint);
 
-        CountDownLatch answered = new CountDownLatch(1);
+        CountDownLatch responded = new CountDownLatch(1);
         ClientCall<RangeRequest, RangeResponse> call =
                 member.channel().newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        answered.countDown();
+                        responded.countDown();
                     }
                 },
                 new Metadata());
         call.request(2);
-        long begun = System.nanoTime();
-        Eventually.await(Duration.ofSeconds(10), () -> "time passes", () -> System.nanoTime() - begun > 500_000_000);
+        long startNanos = System.nanoTime();
+        Eventually.await(Duration.ofSeconds(10), () -> "time passes", () -> System.nanoTime() - startNanos > 500_000_000);
         long requestNanos = System.nanoTime();
         call.sendMessage(get);
         call.halfClose();
-        assertThat(answered.await(20, TimeUnit.SECONDS)).isTrue();
+        assertThat(responded.await(20, TimeUnit.SECONDS)).isTrue();
         double seconds = (System.nanoTime() - requestNanos) / 1e9;
 
         String sum = "etcd_server_request_duration_seconds_sum{success=\"true\",type=\"Range\"}";

@@ -113,13 +113,13 @@ class BadInputTest {
     void negativeRevisionAndLimitAreIgnored() {
         kv.put(put("k", "v"));
 
-        var answer = kv.range(RangeRequest.newBuilder()
+        var response = kv.range(RangeRequest.newBuilder()
                 .setKey(copyFromUtf8("k"))
                 .setRevision(-5)
                 .setLimit(-1)
                 .build());
 
-        assertThat(answer.getCount()).isEqualTo(1);
+        assertThat(response.getCount()).isEqualTo(1);
     }
 
     @Test
@@ -182,8 +182,8 @@ class BadInputTest {
             }
 
             @Override
-            public void onError(Throwable why) {
-                first.completeExceptionally(why);
+            public void onError(Throwable cause) {
+                first.completeExceptionally(cause);
             }
 
             @Override

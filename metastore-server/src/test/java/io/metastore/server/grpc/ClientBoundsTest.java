@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 @Tag("member")
 class ClientBoundsTest {
-    private static final String THIS_MACHINE = "127.0.0.1";
+    private static final String LOCALHOST = "127.0.0.1";
     private static final String ONE = "127.0.0.2";
     private static final String OTHER = "127.0.0.3";
     private static final String TOO_MANY = "etcdserver: too many requests";
@@ -79,10 +79,10 @@ class ClientBoundsTest {
 
         assertThat(List.of(connect(ONE), connect(ONE))).noneMatch(ClientBoundsTest::isServed);
 
-        assertThat(List.of(connect(OTHER), connect(THIS_MACHINE), connect(THIS_MACHINE), connect(THIS_MACHINE)))
+        assertThat(List.of(connect(OTHER), connect(LOCALHOST), connect(LOCALHOST), connect(LOCALHOST)))
                 .allMatch(ClientBoundsTest::isServed);
         first.close();
-        Eventually.await(Duration.ofSeconds(30), () -> "room for another", () -> isServed(connect(ONE)));
+        Eventually.await(Duration.ofSeconds(30), () -> "another connection is accepted", () -> isServed(connect(ONE)));
         assertThat(isServed(connect(ONE))).isFalse();
     }
 
@@ -114,15 +114,15 @@ class ClientBoundsTest {
         new AuthFixture(member.channel()).setUp().enable();
         Function<String, String> guesser = overGateway ? gatewayLogins(ONE) : logins(ONE);
 
-        List<String> answers =
+        List<String> responses =
                 IntStream.range(0, 50).mapToObj(i -> guesser.apply("guess" + i)).toList();
 
-        assertThat(answers.subList(0, 3)).allMatch(answer -> answer.contains(WRONG));
-        assertThat(answers).anyMatch(answer -> answer.contains(TOO_MANY));
+        assertThat(responses.subList(0, 3)).allMatch(response -> response.contains(WRONG));
+        assertThat(responses).anyMatch(response -> response.contains(TOO_MANY));
         assertThat(logins(OTHER).apply(ROOT_PASSWORD)).isEqualTo("OK");
         assertThat(gatewayLogins(OTHER).apply(ROOT_PASSWORD)).contains("\"token\"");
         Function<String, String> later = logins(ONE);
-        Eventually.await(Duration.ofSeconds(30), () -> "the pause ends", () -> later.apply(ROOT_PASSWORD)
+        Eventually.await(Duration.ofSeconds(30), () -> "the login backoff expires", () -> later.apply(ROOT_PASSWORD)
                 .equals("OK"));
     }
 
@@ -147,7 +147,7 @@ class ClientBoundsTest {
 
     private static void needOtherAddresses() {
         assumeThatCode(() -> new ServerSocket(0, 1, InetAddress.getByName(ONE)).close())
-                .as("all of 127.0.0.0/8 is this machine's, as on Linux")
+                .as("all of 127.0.0.0/8 is local, as on Linux")
                 .doesNotThrowAnyException();
     }
 

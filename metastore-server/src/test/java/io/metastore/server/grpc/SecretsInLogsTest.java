@@ -82,7 +82,7 @@ class SecretsInLogsTest {
                         "$2a$",
                         "$2b$");
         assertThat(logged.contains("n".repeat(2_000)))
-                .as("a name of any length")
+                .as("a long name is logged in full")
                 .isFalse();
     }
 }

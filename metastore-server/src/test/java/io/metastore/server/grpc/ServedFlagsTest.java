@@ -95,14 +95,14 @@ class ServedFlagsTest {
     @Test
     void walDirectoryIsConfigurable() throws Exception {
         Path disk = directory.resolve("disk");
-        Map<Flag, String> there = Map.of(Flag.WAL_DIR, disk.toString());
-        try (EmbeddedMember member = start(there)) {
+        Map<Flag, String> walDirFlags = Map.of(Flag.WAL_DIR, disk.toString());
+        try (EmbeddedMember member = start(walDirFlags)) {
             KVGrpc.newBlockingStub(member.channel()).put(put("a", 1));
         }
         assertThat(disk).isNotEmptyDirectory();
 
         // With the memory engine, any data after a restart was replayed from the Raft log.
-        for (Map<Flag, String> same : List.of(there, Map.<Flag, String>of())) {
+        for (Map<Flag, String> same : List.of(walDirFlags, Map.<Flag, String>of())) {
             try (EmbeddedMember member = start(same)) {
                 assertThat(AuthFixture.get(member.channel(), "a")).isEqualTo(1);
             }
@@ -115,7 +115,7 @@ class ServedFlagsTest {
                 .hasMessageContaining("--wal-dir cannot be changed: the raft log of this member is in ")
                 .hasMessageContaining(disk.toRealPath().toString());
         Files.move(disk, directory.resolve("unplugged"));
-        assertThatThrownBy(() -> start(there))
+        assertThatThrownBy(() -> start(walDirFlags))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("which is missing");
     }
@@ -144,13 +144,13 @@ class ServedFlagsTest {
     void streamLimitPerConnectionIsConfigurable() throws Exception {
         try (EmbeddedMember member = start(Map.of(Flag.MAX_CONCURRENT_STREAMS, "7"))) {
             try (Socket socket = http2(member)) {
-                DataInputStream answer = new DataInputStream(socket.getInputStream());
-                int length = answer.readUnsignedShort() << 8 | answer.readUnsignedByte();
-                assertThat(answer.readUnsignedByte()).isEqualTo(SETTINGS);
-                answer.skipNBytes(5);
+                DataInputStream reply = new DataInputStream(socket.getInputStream());
+                int length = reply.readUnsignedShort() << 8 | reply.readUnsignedByte();
+                assertThat(reply.readUnsignedByte()).isEqualTo(SETTINGS);
+                reply.skipNBytes(5);
                 Map<Integer, Integer> settings = new HashMap<>();
                 for (int read = 0; read < length; read += 6) {
-                    settings.put(answer.readUnsignedShort(), answer.readInt());
+                    settings.put(reply.readUnsignedShort(), reply.readInt());
                 }
 
                 assertThat(settings).containsEntry(MAX_CONCURRENT_STREAMS, 7);
@@ -170,13 +170,13 @@ class ServedFlagsTest {
 
     /** The types of all frames received until the member closes the connection. */
     private static List<Integer> frames(Socket socket) throws IOException {
-        DataInputStream answer = new DataInputStream(socket.getInputStream());
+        DataInputStream reply = new DataInputStream(socket.getInputStream());
         List<Integer> types = new ArrayList<>();
         try {
             while (true) {
-                int length = answer.readUnsignedShort() << 8 | answer.readUnsignedByte();
-                types.add(answer.readUnsignedByte());
-                answer.skipNBytes(5 + length);
+                int length = reply.readUnsignedShort() << 8 | reply.readUnsignedByte();
+                types.add(reply.readUnsignedByte());
+                reply.skipNBytes(5 + length);
             }
         } catch (EOFException closed) {
             return types;
@@ -185,13 +185,13 @@ class ServedFlagsTest {
 
     @Test
     void minimumPingIntervalIsConfigurable() throws Exception {
-        assertThat(answersToTenPings(Map.of())).contains(GO_AWAY);
-        assertThat(answersToTenPings(Map.of(Flag.GRPC_KEEPALIVE_MIN_TIME, "0s")))
+        assertThat(responsesToTenPings(Map.of())).contains(GO_AWAY);
+        assertThat(responsesToTenPings(Map.of(Flag.GRPC_KEEPALIVE_MIN_TIME, "0s")))
                 .filteredOn(type -> type == PING)
                 .hasSize(10);
     }
 
-    private List<Integer> answersToTenPings(Map<Flag, String> options) throws Exception {
+    private List<Integer> responsesToTenPings(Map<Flag, String> options) throws Exception {
         try (EmbeddedMember member = start(options);
                 Socket client = http2(member)) {
             ByteBuffer pings = ByteBuffer.allocate(170);
@@ -215,7 +215,7 @@ class ServedFlagsTest {
                     .setRevision(2)
                     .build();
 
-            Eventually.await(Duration.ofSeconds(20), () -> "the first revision is gone", () -> AuthFixture.failure(
+            Eventually.await(Duration.ofSeconds(20), () -> "the first revision is compacted", () -> AuthFixture.failure(
                             () -> kv.range(old))
                     .endsWith(EtcdError.COMPACTED.text()));
         }
@@ -274,24 +274,24 @@ class ServedFlagsTest {
     }
 
     private static List<String> services(EmbeddedMember member) throws Exception {
-        CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
+        CompletableFuture<ServerReflectionResponse> reply = new CompletableFuture<>();
         StreamObserver<ServerReflectionRequest> call = ServerReflectionGrpc.newStub(member.channel())
                 .serverReflectionInfo(new StreamObserver<>() {
                     @Override
                     public void onNext(ServerReflectionResponse response) {
-                        answer.complete(response);
+                        reply.complete(response);
                     }
 
                     @Override
                     public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
+                        reply.completeExceptionally(failure);
                     }
 
                     @Override
                     public void onCompleted() {}
                 });
         call.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
-        return answer.get(20, TimeUnit.SECONDS).getListServicesResponse().getServiceList().stream()
+        return reply.get(20, TimeUnit.SECONDS).getListServicesResponse().getServiceList().stream()
                 .map(ServiceResponse::getName)
                 .toList();
     }

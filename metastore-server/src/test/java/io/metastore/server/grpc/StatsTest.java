@@ -57,14 +57,14 @@ class StatsTest {
     void prefixesAreReportedWithKeysAndBytes() throws Exception {
         put("/a/x/1", "/a/x/2", "/a/y", "/b/\u00e9", "other");
 
-        RawHttp.Answer answer = get("/metastore/stats/prefixes?depth=2&top=10");
+        RawHttp.Response response = get("/metastore/stats/prefixes?depth=2&top=10");
 
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.headers()).containsEntry("content-type", "application/json");
-        assertThat(answer.body())
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.headers()).containsEntry("content-type", "application/json");
+        assertThat(response.body())
                 .matches("\\{\"revision\":6,\"keys\":5,\"bytes\":\\d+,\"bytesExact\":true,\"keysMissingAtMost\":0,"
                         + "\"keysRead\":5,\"millis\":\\d+,\"prefixes\":\\[(?s:.*)\\]\\}\n");
-        assertThat(answer.body())
+        assertThat(response.body())
                 .contains("{\"prefix\":\"/a/\",\"depth\":1,\"keys\":3,\"bytes\":")
                 .contains("{\"prefix\":\"/a/x/\",\"depth\":2,\"keys\":2,\"bytes\":")
                 .contains("{\"prefix\":\"/b/\",\"depth\":1,\"keys\":1,\"bytes\":");
@@ -109,15 +109,15 @@ class StatsTest {
         String alice = auth.token("alice", AuthFixture.ALICE_PASSWORD);
         String root = auth.token("root", AuthFixture.ROOT_PASSWORD);
         for (String path : List.of("prefixes", "hot-keys", "clients")) {
-            RawHttp.Answer nobody = get("/metastore/stats/" + path);
-            assertThat(nobody.status()).isEqualTo(400);
-            assertThat(nobody.body()).isEqualTo("{\"code\":3,\"message\":\"etcdserver: user name is empty\"}");
+            RawHttp.Response unauthenticated = get("/metastore/stats/" + path);
+            assertThat(unauthenticated.status()).isEqualTo(400);
+            assertThat(unauthenticated.body()).isEqualTo("{\"code\":3,\"message\":\"etcdserver: user name is empty\"}");
 
-            RawHttp.Answer forbidden = get("/metastore/stats/" + path, alice);
+            RawHttp.Response forbidden = get("/metastore/stats/" + path, alice);
             assertThat(forbidden.status()).isEqualTo(403);
             assertThat(forbidden.body()).isEqualTo("{\"code\":7,\"message\":\"etcdserver: permission denied\"}");
 
-            RawHttp.Answer invalid = get("/metastore/stats/" + path, "nonsense");
+            RawHttp.Response invalid = get("/metastore/stats/" + path, "nonsense");
             assertThat(invalid.status()).isEqualTo(401);
             assertThat(invalid.body()).isEqualTo("{\"code\":16,\"message\":\"etcdserver: invalid auth token\"}");
 
@@ -183,11 +183,11 @@ class StatsTest {
         }
     }
 
-    private RawHttp.Answer get(String path) throws Exception {
+    private RawHttp.Response get(String path) throws Exception {
         return get(path, "");
     }
 
-    private RawHttp.Answer get(String path, String token) throws Exception {
+    private RawHttp.Response get(String path, String token) throws Exception {
         try (RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {
             Map<String, String> headers = token.isEmpty() ? Map.of() : Map.of("Authorization", token);
             return http.exchange("GET", path, headers, new byte[0]);

@@ -46,7 +46,7 @@ class UnixSocketTest {
     private Path socket;
 
     @BeforeEach
-    void nameIt() {
+    void chooseSocketPath() {
         socket = directory.resolve("localhost:1");
     }
 

@@ -21,11 +21,11 @@ class HealthTest {
                 StateMachine state = StateMachine.open(engine, MvccConfig.DEFAULT)) {
             Health health = new Health(state, null, null, 1, reads::add);
 
-            CompletableFuture<String> answer = health.check(Check.SERIALIZABLE_READ);
+            CompletableFuture<String> result = health.check(Check.SERIALIZABLE_READ);
 
-            assertThat(answer).isNotDone();
+            assertThat(result).isNotDone();
             reads.remove(0).run();
-            assertThat(answer).isCompletedWithValue("");
+            assertThat(result).isCompletedWithValue("");
         }
     }
 }

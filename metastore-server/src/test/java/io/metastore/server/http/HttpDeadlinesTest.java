@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class HttpDeadlinesTest {
     private final EmbeddedChannel connection = new EmbeddedChannel(new HttpDeadlines());
 
-    private void answerAtOnce() {
+    private void respondImmediately() {
         connection.writeInbound(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.OPTIONS, "/"));
         connection.writeOutbound(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
     }
@@ -34,7 +34,7 @@ class HttpDeadlinesTest {
 
     @Test
     void idleConnectionTimesOutAfterAnEarlyResponse() {
-        answerAtOnce();
+        respondImmediately();
         connection.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
 
         assertThat(isOpenAfter(60)).isTrue();
@@ -43,7 +43,7 @@ class HttpDeadlinesTest {
 
     @Test
     void unfinishedRequestTimesOutAfterAnEarlyResponse() {
-        answerAtOnce();
+        respondImmediately();
 
         assertThat(isOpenAfter(60)).isFalse();
     }
@@ -58,7 +58,7 @@ class HttpDeadlinesTest {
                 writesInFlight.add(promise);
             }
         });
-        answerAtOnce();
+        respondImmediately();
         connection.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
 
         assertThat(isOpenAfter(3_600)).isTrue();

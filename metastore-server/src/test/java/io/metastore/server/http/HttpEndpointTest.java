@@ -85,14 +85,14 @@ class HttpEndpointTest {
         try (RawHttp http = new RawHttp(server.clientEndpoints().get(0))) {
             http.sendRaw("GET http://test:2379/health?serializable=true HTTP/1.1\r\nHost: test:2379\r\n\r\n"
                     .getBytes(ISO_8859_1));
-            assertThat(http.readAnswer("GET").body()).isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
+            assertThat(http.readResponse("GET").body()).isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
         }
     }
 
     @Test
     void malformedParametersAreIgnored() throws Exception {
         try (RawHttp http = new RawHttp(server.clientEndpoints().get(0))) {
-            RawHttp.Answer ready = http.exchange("GET", "/readyz?x=%zz&verbose&exclude=%", Map.of(), new byte[0]);
+            RawHttp.Response ready = http.exchange("GET", "/readyz?x=%zz&verbose&exclude=%", Map.of(), new byte[0]);
             assertThat(ready.status()).isEqualTo(200);
             assertThat(ready.body()).startsWith("[+]data_corruption ok\n");
         }
@@ -120,15 +120,15 @@ class HttpEndpointTest {
     @Test
     void metricsAreCompressedOnRequest() throws Exception {
         URI uri = URI.create("http://" + server.clientEndpoints().get(0) + "/metrics");
-        HttpResponse<byte[]> answer = client.send(
+        HttpResponse<byte[]> response = client.send(
                 HttpRequest.newBuilder(uri)
                         .header("Accept-Encoding", "zstd, gzip")
                         .timeout(Duration.ofSeconds(10))
                         .build(),
                 HttpResponse.BodyHandlers.ofByteArray());
 
-        assertThat(answer.headers().firstValue("content-encoding")).hasValue("gzip");
-        try (GZIPInputStream text = new GZIPInputStream(new ByteArrayInputStream(answer.body()))) {
+        assertThat(response.headers().firstValue("content-encoding")).hasValue("gzip");
+        try (GZIPInputStream text = new GZIPInputStream(new ByteArrayInputStream(response.body()))) {
             assertThat(new String(text.readAllBytes(), UTF_8)).contains("\netcd_server_has_leader 1\n");
         }
         assertThat(send("GET", "/metrics").headers().firstValue("content-encoding"))
@@ -138,10 +138,10 @@ class HttpEndpointTest {
     @Test
     void headerSizeIsLimited() throws Exception {
         try (RawHttp http = new RawHttp(server.clientEndpoints().get(0))) {
-            RawHttp.Answer answer =
+            RawHttp.Response response =
                     http.exchange("GET", "/version", Map.of("X-Long", "x".repeat(16 << 10)), new byte[0]);
-            assertThat(answer.status()).isEqualTo(431);
-            assertThat(answer.body()).isEqualTo("431 Request Header Fields Too Large");
+            assertThat(response.status()).isEqualTo(431);
+            assertThat(response.body()).isEqualTo("431 Request Header Fields Too Large");
         }
         assertThat(send("GET", "/version").statusCode()).isEqualTo(200);
     }

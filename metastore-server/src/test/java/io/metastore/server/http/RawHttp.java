@@ -25,7 +25,7 @@ public final class RawHttp implements AutoCloseable {
     private boolean ended;
 
     /** A response, with lower-case header names. */
-    public record Answer(int status, Map<String, String> headers, String body) {}
+    public record Response(int status, Map<String, String> headers, String body) {}
 
     /**
      * Connects.
@@ -57,26 +57,26 @@ public final class RawHttp implements AutoCloseable {
     }
 
     /** Sends a request and reads the whole response. */
-    public Answer exchange(String method, String path, Map<String, String> headers, byte[] body) throws IOException {
+    public Response exchange(String method, String path, Map<String, String> headers, byte[] body) throws IOException {
         send(method, path, headers, body);
-        return readAnswer(method);
+        return readResponse(method);
     }
 
-    public Answer post(String path, String json) throws IOException {
+    public Response post(String path, String json) throws IOException {
         return exchange("POST", path, Map.of(), json.getBytes(UTF_8));
     }
 
-    public Answer readAnswer(String method) throws IOException {
-        Answer head = readHead(method);
+    public Response readResponse(String method) throws IOException {
+        Response head = readHead(method);
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         for (int next = readByte(); next >= 0; next = readByte()) {
             body.write(next);
         }
-        return new Answer(head.status(), head.headers(), body.toString(UTF_8));
+        return new Response(head.status(), head.headers(), body.toString(UTF_8));
     }
 
     /** Reads the status and headers. The caller then reads the body, by lines or as a whole. */
-    public Answer readHead(String method) throws IOException {
+    public Response readHead(String method) throws IOException {
         String status = headLine();
         while (status.isEmpty()) {
             status = headLine(); // Go's HTTP server terminates some empty bodies twice
@@ -99,7 +99,7 @@ public final class RawHttp implements AutoCloseable {
         length = Integer.parseInt(headers.getOrDefault("content-length", chunked ? "0" : "-1"));
         chunkLeft = 0;
         ended = method.equals("HEAD") || status.contains(" 101 ");
-        return new Answer(Integer.parseInt(status.split(" ")[1]), headers, "");
+        return new Response(Integer.parseInt(status.split(" ")[1]), headers, "");
     }
 
     /** Returns the next line of the body without its terminator, or an empty string at the end of the body. */
@@ -134,7 +134,7 @@ public final class RawHttp implements AutoCloseable {
         }
         int next = in.read();
         if (next < 0 && (chunked || length > 0)) {
-            throw new EOFException("the connection ended within an answer");
+            throw new EOFException("the connection closed in the middle of a response");
         }
         if (chunked) {
             chunkLeft--;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.server.http.RawHttp.Answer;
+import io.metastore.server.http.RawHttp.Response;
 import java.io.IOException;
 
 /**
@@ -14,12 +14,12 @@ import java.io.IOException;
 public final class RawWebSocket {
     private RawWebSocket() {}
 
-    public static Answer upgrade(RawHttp http, String path, String headers) throws IOException {
+    public static Response upgrade(RawHttp http, String path, String headers) throws IOException {
         http.sendRaw(("GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                         + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
                         + headers + "\r\n\r\n")
                 .getBytes(ISO_8859_1));
-        Answer upgrade = http.readHead("GET");
+        Response upgrade = http.readHead("GET");
         assertThat(upgrade.status()).isEqualTo(101);
         return upgrade;
     }

@@ -22,7 +22,7 @@ class UnreadBodyTest {
 
         assertThat(allButOne.refCnt()).isZero();
         connection.writeInbound(Unpooled.copiedBuffer("x", US_ASCII));
-        ByteBuf answer = connection.readOutbound();
-        assertThat(answer.toString(US_ASCII)).startsWith("HTTP/1.1 405 Method Not Allowed\r\n");
+        ByteBuf response = connection.readOutbound();
+        assertThat(response.toString(US_ASCII)).startsWith("HTTP/1.1 405 Method Not Allowed\r\n");
     }
 }

@@ -118,7 +118,7 @@ class LeaseKeeperTest {
         private final StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
         private final List<Command> proposed = new ArrayList<>();
         private final List<Runnable> waiting = new ArrayList<>();
-        private boolean heldBack;
+        private boolean applyPaused;
 
         CompletableFuture<Outcome> submit(Command command) {
             proposed.add(command);
@@ -128,7 +128,7 @@ class LeaseKeeperTest {
                 state.commit(state.appliedIndex() + 1, leader.term.orElse(0));
                 outcome.complete(applied);
             });
-            if (!heldBack) {
+            if (!applyPaused) {
                 applyAll();
             }
             return outcome;
@@ -140,7 +140,7 @@ class LeaseKeeperTest {
             all.forEach(Runnable::run);
         }
 
-        List<Command> ends() {
+        List<Command> expiryCommands() {
             return proposed.stream()
                     .filter(Command.RevokeExpired.class::isInstance)
                     .toList();
@@ -170,11 +170,11 @@ class LeaseKeeperTest {
 
         advance(Duration.ofMillis(9_999));
         assertThat(keeper.round()).isEqualTo(Duration.ofMillis(1).toNanos());
-        assertThat(log.ends()).isEmpty();
+        assertThat(log.expiryCommands()).isEmpty();
 
         advance(Duration.ofMillis(1));
         keeper.round();
-        assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(1L), 2));
+        assertThat(log.expiryCommands()).containsExactly(new Command.RevokeExpired(List.of(1L), 2));
         assertThat(log.state.leases().size()).isZero();
         assertThat(keeper.round()).isEqualTo(PAUSE);
     }
@@ -217,7 +217,7 @@ class LeaseKeeperTest {
         advance(Duration.ofDays(1));
 
         assertThat(keeper.round()).isEqualTo(PAUSE);
-        assertThat(log.ends()).isEmpty();
+        assertThat(log.expiryCommands()).isEmpty();
         assertFailsWith(EtcdError.NO_LEADER, keeper.renew(1));
         assertFailsWith(EtcdError.NO_LEADER, keeper.timeToLive(1));
     }
@@ -232,10 +232,10 @@ class LeaseKeeperTest {
 
         advance(Duration.ofMillis(10_999));
         keeper.round();
-        assertThat(log.ends()).isEmpty();
+        assertThat(log.expiryCommands()).isEmpty();
         advance(Duration.ofMillis(1));
         keeper.round();
-        assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(1L), 3));
+        assertThat(log.expiryCommands()).containsExactly(new Command.RevokeExpired(List.of(1L), 3));
     }
 
     @Test
@@ -245,10 +245,10 @@ class LeaseKeeperTest {
         advance(Duration.ofSeconds(10));
         leader.confirmation = new CompletableFuture<>();
         keeper.round();
-        assertThat(log.ends()).isEmpty();
+        assertThat(log.expiryCommands()).isEmpty();
 
         leader.confirmation.complete(null);
-        assertThat(log.ends()).hasSize(1);
+        assertThat(log.expiryCommands()).hasSize(1);
     }
 
     @Test
@@ -258,12 +258,12 @@ class LeaseKeeperTest {
         advance(Duration.ofSeconds(10));
         leader.confirmation = CompletableFuture.failedFuture(new IllegalStateException("no quorum"));
         keeper.round();
-        assertThat(log.ends()).isEmpty();
+        assertThat(log.expiryCommands()).isEmpty();
 
         leader.confirmation = CompletableFuture.completedFuture(null);
         advance(Duration.ofSeconds(3));
         keeper.round();
-        assertThat(log.ends()).hasSize(1);
+        assertThat(log.expiryCommands()).hasSize(1);
         assertThat(log.state.leases().size()).isZero();
     }
 
@@ -272,7 +272,7 @@ class LeaseKeeperTest {
         keeper.round();
         grant(1, 10);
         advance(Duration.ofSeconds(10));
-        log.heldBack = true;
+        log.applyPaused = true;
         keeper.round();
         leader.term = OptionalLong.of(3);
         keeper.leadershipChanged();
@@ -288,17 +288,17 @@ class LeaseKeeperTest {
             grant(id, 10);
         }
         advance(Duration.ofSeconds(10));
-        log.heldBack = true;
+        log.applyPaused = true;
         assertThat(keeper.round()).isEqualTo(PAUSE);
         assertThat(keeper.round()).isEqualTo(PAUSE);
-        assertThat(log.ends()).hasSize(1);
+        assertThat(log.expiryCommands()).hasSize(1);
 
-        log.heldBack = false;
+        log.applyPaused = false;
         log.applyAll();
         while (keeper.round() == 0) {
-            assertThat(log.ends().size()).isLessThan(10);
+            assertThat(log.expiryCommands().size()).isLessThan(10);
         }
-        assertThat(log.ends()).hasSize(3);
+        assertThat(log.expiryCommands()).hasSize(3);
         assertThat(log.state.leases().size()).isZero();
     }
 
@@ -314,10 +314,10 @@ class LeaseKeeperTest {
         advance(Duration.ofSeconds(13));
 
         while (keeper.round() == 0) {
-            assertThat(log.ends().size()).isLessThan(10);
+            assertThat(log.expiryCommands().size()).isLessThan(10);
         }
 
-        assertThat(log.ends())
+        assertThat(log.expiryCommands())
                 .containsExactly(
                         new Command.RevokeExpired(List.of(1L, 2L), 2), new Command.RevokeExpired(List.of(3L), 2));
         assertThat(log.state.store().liveKeys()).isZero();
@@ -337,7 +337,7 @@ class LeaseKeeperTest {
         advance(Duration.ofSeconds(10));
 
         guarded.round();
-        assertThat(log.ends()).containsExactly(new Command.RevokeExpired(List.of(2L), 2));
+        assertThat(log.expiryCommands()).containsExactly(new Command.RevokeExpired(List.of(2L), 2));
 
         upgraded.set(true);
         advance(Duration.ofSeconds(3));
@@ -352,14 +352,14 @@ class LeaseKeeperTest {
         grant(1, 10);
         grant(2, 15);
         advance(Duration.ofSeconds(10));
-        log.heldBack = true;
+        log.applyPaused = true;
         keeper.round();
         advance(Duration.ofSeconds(9));
         keeper.round();
-        assertThat(log.ends()).hasSize(1);
+        assertThat(log.expiryCommands()).hasSize(1);
         advance(Duration.ofSeconds(1));
         keeper.round();
-        assertThat(log.ends()).hasSize(2);
+        assertThat(log.expiryCommands()).hasSize(2);
     }
 
     @Test
@@ -370,7 +370,7 @@ class LeaseKeeperTest {
         assertThat(keeper.renew(1).join()).isEqualTo(10);
         advance(Duration.ofSeconds(9));
         keeper.round();
-        assertThat(log.ends()).isEmpty();
+        assertThat(log.expiryCommands()).isEmpty();
         assertThat(keeper.renew(7).join()).isZero();
     }
 
@@ -395,7 +395,7 @@ class LeaseKeeperTest {
         CompletableFuture<Long> late = keeper.renew(1);
         assertThat(late).isNotDone();
 
-        log.heldBack = true;
+        log.applyPaused = true;
         keeper.round();
         CompletableFuture<Long> later = keeper.renew(1);
         assertThat(later).isNotDone();

@@ -41,29 +41,29 @@ class ValueCopiesTest {
     @Test
     void copiesStayWithinTheHeapIfTheValueGrowsMeanwhile() {
         apply(new Command.Put(PUT));
-        var turns = Stream.generate(() -> copies.reserve(COPY)).limit(50).toList();
-        assertThat(turns).filteredOn(CompletableFuture::isDone).hasSize(9);
+        var reservations = Stream.generate(() -> copies.reserve(COPY)).limit(50).toList();
+        assertThat(reservations).filteredOn(CompletableFuture::isDone).hasSize(9);
         apply(new Command.Put(
                 PUT.toBuilder().setValue(ByteString.copyFrom(new byte[100_000])).build()));
 
-        for (var turn : turns) {
-            assertThat(turn).isDone();
-            if (!turn.isCompletedExceptionally()) {
+        for (var reservation : reservations) {
+            assertThat(reservation).isDone();
+            if (!reservation.isCompletedExceptionally()) {
                 apply(COPY);
                 copies.release(copies.charge(COPY));
             }
         }
 
         assertThat(state.dbSizeInUse()).isBetween(900_000L, 1_100_000L);
-        assertThatThrownBy(turns.get(49)::join).hasRootCauseMessage(EtcdError.NO_SPACE.text());
+        assertThatThrownBy(reservations.get(49)::join).hasRootCauseMessage(EtcdError.NO_SPACE.text());
     }
 
     @Test
     void failedProposalRejectsTheWaitingCommands() {
-        var turns = Stream.generate(() -> copies.reserve(COPY)).limit(12).toList();
+        var reservations = Stream.generate(() -> copies.reserve(COPY)).limit(12).toList();
         copies.abort(copies.charge(COPY));
 
-        assertThat(turns.get(11)).isCompletedExceptionally();
+        assertThat(reservations.get(11)).isCompletedExceptionally();
         assertThat(copies.reserve(COPY)).isCompleted();
     }
 }

@@ -146,9 +146,9 @@ class MetricsEndpointTest {
         RangeRequest range =
                 RangeRequest.newBuilder().setKey(all).setRangeEnd(all).build();
         int parts = 0;
-        var answers = kv.rangeStream(range);
-        while (answers.hasNext()) {
-            answers.next();
+        var responses = kv.rangeStream(range);
+        while (responses.hasNext()) {
+            responses.next();
             parts++;
         }
         Iterator<?> refused = kv.rangeStream(

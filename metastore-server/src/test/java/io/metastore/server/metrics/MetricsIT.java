@@ -51,7 +51,7 @@ class MetricsIT {
 
         Map<String, Family> listed = new TreeMap<>(EtcdMetrics.families());
         listed.keySet().retainAll(expected.keySet());
-        assertThat(listed).as("what is written down of etcd").containsExactlyInAnyOrderEntriesOf(expected);
+        assertThat(listed).as("the recorded list of etcd's metrics").containsExactlyInAnyOrderEntriesOf(expected);
         for (String name : new TreeSet<>(expected.keySet())) {
             if (EtcdMetrics.isAbsent(name)) {
                 expected.remove(name);

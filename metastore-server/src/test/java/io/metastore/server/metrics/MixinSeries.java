@@ -6,11 +6,11 @@ import java.util.Map;
 /**
  * A series that etcd's alert rules or Grafana dashboard query (etcd: contrib/mixin, alerts and dashboards).
  *
- * @param asker the rule or the panel
+ * @param usedBy the rule or the panel
  * @param name the series name; for a histogram, that of its buckets
  * @param labels the selected or displayed labels, with regular expressions for their values
  */
-public record MixinSeries(String asker, String name, Map<String, String> labels) {
+public record MixinSeries(String usedBy, String name, Map<String, String> labels) {
     private static final String FAILURES =
             "Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded";
     private static final Map<String, String> UNARY = Map.of("grpc_type", "unary");
@@ -53,12 +53,12 @@ public record MixinSeries(String asker, String name, Map<String, String> labels)
             of("Raft proposals", "etcd_server_proposals_applied_total"),
             of("Raft proposals", "etcd_server_proposals_pending"));
 
-    private static MixinSeries of(String asker, String name) {
-        return of(asker, name, Map.of());
+    private static MixinSeries of(String usedBy, String name) {
+        return of(usedBy, name, Map.of());
     }
 
-    private static MixinSeries of(String asker, String name, Map<String, String> labels) {
-        return new MixinSeries(asker, name, labels);
+    private static MixinSeries of(String usedBy, String name, Map<String, String> labels) {
+        return new MixinSeries(usedBy, name, labels);
     }
 
     private static Map<String, String> streams(String service) {

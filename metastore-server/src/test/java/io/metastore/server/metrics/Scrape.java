@@ -59,9 +59,9 @@ public final class Scrape {
     private void read(String line) {
         Matcher type = TYPE.matcher(line);
         if (type.matches()) {
-            Family unlike =
+            Family duplicate =
                     families.put(type.group(1), new Family(type.group(2), new TreeSet<>(), new LinkedHashSet<>()));
-            assertThat(unlike).as("a second %s", type.group(1)).isNull();
+            assertThat(duplicate).as("a second %s", type.group(1)).isNull();
             return;
         }
         if (line.startsWith("# HELP ")) {
@@ -133,8 +133,8 @@ public final class Scrape {
                     while (label.find()) {
                         its.put(label.group(1), label.group(2));
                     }
-                    return labels.entrySet().stream().allMatch(asked -> its.getOrDefault(asked.getKey(), "")
-                            .matches(asked.getValue()));
+                    return labels.entrySet().stream().allMatch(wanted -> its.getOrDefault(wanted.getKey(), "")
+                            .matches(wanted.getValue()));
                 });
     }
 

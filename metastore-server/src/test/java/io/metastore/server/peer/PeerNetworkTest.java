@@ -101,7 +101,7 @@ class PeerNetworkTest {
                     }
 
                     @Override
-                    public boolean remembersServing(long teller) {
+                    public boolean remembersServing(long peerId) {
                         return !withoutData.contains(id);
                     }
                 });
@@ -134,11 +134,11 @@ class PeerNetworkTest {
         second.suggest(11, List.of(first));
         Eventually.await(BOUND, () -> "a connection", () -> reaches(second, 11));
 
-        byte[] answer = second.call(11, "echo", new byte[] {1, 2, 3}, BOUND).get();
+        byte[] response = second.call(11, "echo", new byte[] {1, 2, 3}, BOUND).get();
 
-        assertThat(answer).containsExactly(1, 2, 3);
+        assertThat(response).containsExactly(1, 2, 3);
         // The callee learns the caller's URL.
-        Eventually.await(BOUND, () -> "the way back", () -> reaches(networks.get(0), 12));
+        Eventually.await(BOUND, () -> "the reverse connection", () -> reaches(networks.get(0), 12));
         assertThat(PeerDiscovery.askAny(DIALER, List.of(first)).orElseThrow().getClusterId())
                 .isEqualTo(1);
     }
@@ -172,7 +172,7 @@ class PeerNetworkTest {
 
         networks.get(0).setMembers(Map.of(12L, List.of(second)));
 
-        Eventually.await(BOUND, () -> "the way back", () -> reaches(networks.get(0), 12));
+        Eventually.await(BOUND, () -> "the reverse connection", () -> reaches(networks.get(0), 12));
         assertThat(networks.get(1).isOneWay(11)).isFalse();
     }
 
@@ -188,7 +188,7 @@ class PeerNetworkTest {
                 first.setSoTimeout(1_000);
                 assertThat(second.getPort()).isNotEqualTo(first.getPort());
                 assertThat(first.getInputStream().readAllBytes())
-                        .as("all of the first, which has ended")
+                        .as("bytes sent before the first connection closed")
                         .isNotEmpty();
             }
         }
@@ -230,7 +230,7 @@ class PeerNetworkTest {
                 .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
                         .isEqualTo(PeerException.Kind.NOT_SENT));
         assertThat(second.callWithEntries(11, "echo", new byte[] {1}, BOUND).get())
-                .as("entries have a bound of their own")
+                .as("entries have a separate limit")
                 .containsExactly(1);
     }
 
@@ -252,7 +252,7 @@ class PeerNetworkTest {
                     calls.add(second.call(11, "stall", body, Duration.ofMillis(100)));
                 }
                 Eventually.await(
-                        BOUND, () -> "all are given up", () -> calls.stream().allMatch(CompletableFuture::isDone));
+                        BOUND, () -> "all calls time out", () -> calls.stream().allMatch(CompletableFuture::isDone));
             }
         } finally {
             reads.complete(null);
@@ -286,9 +286,9 @@ class PeerNetworkTest {
         assertThatThrownBy(() -> waiting.get(BOUND.toSeconds(), TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOfSatisfying(PeerException.class, failure -> assertThat(failure.kind())
-                        .as("it may have been done")
+                        .as("the peer may have executed the call")
                         .isEqualTo(PeerException.Kind.UNKNOWN));
-        Eventually.await(BOUND, () -> "both again", () -> reaches(second, 11));
+        Eventually.await(BOUND, () -> "both connections are restored", () -> reaches(second, 11));
     }
 
     @Test
@@ -320,8 +320,8 @@ class PeerNetworkTest {
                     .setBodyCrc32C(GrpcInbound.crc32c("sent".getBytes(UTF_8)))
                     .build();
 
-            assertThat(answerTo(channel, call).getBody().toStringUtf8()).isEqualTo("sent");
-            assertThatThrownBy(() -> answerTo(
+            assertThat(responseTo(channel, call).getBody().toStringUtf8()).isEqualTo("sent");
+            assertThatThrownBy(() -> responseTo(
                             channel,
                             call.toBuilder()
                                     .setBody(ByteString.copyFromUtf8("send"))
@@ -332,29 +332,29 @@ class PeerNetworkTest {
         }
     }
 
-    private static PeerAnswer answerTo(ManagedChannel channel, PeerCall call) throws Exception {
-        CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
+    private static PeerAnswer responseTo(ManagedChannel channel, PeerCall call) throws Exception {
+        CompletableFuture<PeerAnswer> response = new CompletableFuture<>();
         PeerGrpc.newStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(
                         new PeerHeaders(1, 12, 11, List.of(URI.create("http://127.0.0.1:1")), false).toMetadata()))
                 .connect(new StreamObserver<>() {
                     @Override
                     public void onNext(PeerAnswer got) {
-                        answer.complete(got);
+                        response.complete(got);
                     }
 
                     @Override
                     public void onError(Throwable failure) {
-                        answer.completeExceptionally(failure);
+                        response.completeExceptionally(failure);
                     }
 
                     @Override
                     public void onCompleted() {
-                        answer.cancel(false);
+                        response.cancel(false);
                     }
                 })
                 .onNext(call);
-        return answer.get(BOUND.toSeconds(), TimeUnit.SECONDS);
+        return response.get(BOUND.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test
@@ -366,12 +366,12 @@ class PeerNetworkTest {
         assertThat(reaches(networks.get(1), 11)).isFalse();
 
         networks.get(0).keep(12);
-        Eventually.await(BOUND, () -> "it is heard", () -> reaches(networks.get(1), 11));
+        Eventually.await(BOUND, () -> "the peer accepts the removed member's calls", () -> reaches(networks.get(1), 11));
         assertThat(removalReported).isFalse();
         assertThat(networks.get(1).isRemoved()).isFalse();
 
         networks.get(0).forget(12);
-        Eventually.await(BOUND, () -> "it is told", removalReported::get);
+        Eventually.await(BOUND, () -> "the member is notified of its removal", removalReported::get);
         assertThat(networks.get(1).isRemoved()).isTrue();
         assertThat(networks.get(1).connectedFor(11)).isNull();
     }
@@ -384,7 +384,7 @@ class PeerNetworkTest {
         PeerNetwork second = networks.get(1);
         withoutData.add(11L);
         second.suggest(11, List.of(first));
-        Eventually.await(BOUND, () -> "one that is new is called", () -> reaches(second, 11));
+        Eventually.await(BOUND, () -> "a new member accepts calls", () -> reaches(second, 11));
 
         served.add(11L);
         second.connect(0).disconnect(11);
@@ -393,7 +393,7 @@ class PeerNetworkTest {
             assertThat(reaches(second, 11)).isFalse();
         }
         withoutData.clear();
-        Eventually.await(BOUND, () -> "one that has its data is called", () -> reaches(second, 11));
+        Eventually.await(BOUND, () -> "a member that has its data accepts calls", () -> reaches(second, 11));
     }
 
     /** A new member may first query a peer that has not yet applied its addition. */
@@ -403,11 +403,11 @@ class PeerNetworkTest {
         URI second = member(1, 12);
         List<URI> both = List.of(first, second);
 
-        assertThat(PeerDiscovery.askUntil(DIALER, both, answer -> names(answer, 12), BOUND))
-                .hasValueSatisfying(answer -> assertThat(names(answer, 12)).isTrue());
+        assertThat(PeerDiscovery.askUntil(DIALER, both, response -> names(response, 12), BOUND))
+                .hasValueSatisfying(response -> assertThat(names(response, 12)).isTrue());
         assertThat(requestCounts).containsExactlyInAnyOrderEntriesOf(Map.of(11L, 1, 12L, 1));
 
-        assertThat(PeerDiscovery.askUntil(DIALER, both, answer -> requestCounts.get(11L) == 3, BOUND))
+        assertThat(PeerDiscovery.askUntil(DIALER, both, response -> requestCounts.get(11L) == 3, BOUND))
                 .isPresent();
         assertThat(requestCounts.get(11L)).isEqualTo(3);
     }
@@ -417,13 +417,13 @@ class PeerNetworkTest {
     void discoveryUsesTheLastResponseIfNoPeerIsUpToDate() throws Exception {
         List<URI> urls = List.of(member(1, 11), member(1, 12));
 
-        assertThat(PeerDiscovery.askUntil(DIALER, urls, answer -> false, Duration.ofSeconds(2)))
-                .hasValueSatisfying(answer -> assertThat(names(answer, 12)).isTrue());
+        assertThat(PeerDiscovery.askUntil(DIALER, urls, response -> false, Duration.ofSeconds(2)))
+                .hasValueSatisfying(response -> assertThat(names(response, 12)).isTrue());
         assertThat(requestCounts.get(12L)).isGreaterThan(1);
     }
 
-    private static boolean names(MembersResponse answer, long id) {
-        return answer.getMembersList().stream().anyMatch(member -> member.getID() == id);
+    private static boolean names(MembersResponse response, long id) {
+        return response.getMembersList().stream().anyMatch(member -> member.getID() == id);
     }
 
     @Test

@@ -189,10 +189,10 @@ class PeerTlsTest {
         TlsConfig listening = mutual(other.issue("m1"));
         // The member trusts one CA, but presents a certificate from the other.
         URI first = member(11, listening, listening);
-        TlsSettings believesOther = new TlsSettings(ca.issue("m2"));
-        believesOther.trusted = other.certificate();
+        TlsSettings trustsOtherCa = new TlsSettings(ca.issue("m2"));
+        trustsOtherCa.trusted = other.certificate();
 
-        assertAccepted(12, first, believesOther.config());
+        assertAccepted(12, first, trustsOtherCa.config());
         assertRejected(13, first, mutual(ca.issue("m3")));
     }
 

@@ -55,10 +55,10 @@ final class TcpRelay implements AutoCloseable {
 
     private Void relay(Socket near) throws IOException, InterruptedException {
         try (near;
-                Socket far = new Socket("127.0.0.1", target)) {
+                Socket upstream = new Socket("127.0.0.1", target)) {
             threads.submit(() -> {
                 try (near) {
-                    return far.getInputStream().transferTo(near.getOutputStream());
+                    return upstream.getInputStream().transferTo(near.getOutputStream());
                 }
             });
             InputStream input = near.getInputStream();
@@ -66,14 +66,14 @@ final class TcpRelay implements AutoCloseable {
             if (hidesOffer && Arrays.equals(start, Preface.OFFER)) {
                 start[start.length - 1] = 0;
             }
-            far.getOutputStream().write(start);
+            upstream.getOutputStream().write(start);
             byte[] buffer = new byte[4096];
             boolean stalled = false;
             for (int count = input.read(buffer); count >= 0; count = input.read(buffer)) {
                 stalled |= new String(buffer, 0, count, US_ASCII).contains(STALL);
                 if (!stalled) {
                     TimeUnit.NANOSECONDS.sleep(count * nanosPerByte);
-                    far.getOutputStream().write(buffer, 0, count);
+                    upstream.getOutputStream().write(buffer, 0, count);
                 }
             }
             return null;

@@ -179,11 +179,11 @@ class ApplierTest {
                     }
 
                     @Override
-                    public void failed(Throwable why) {}
+                    public void failed(Throwable cause) {}
                 }),
                 LoopContext.shared(origin),
                 0,
-                (failed, why) -> {},
+                (failed, cause) -> {},
                 new LongAdder(),
                 metrics);
     }

@@ -32,13 +32,13 @@ class CommandProposalTest {
                     }
 
                     @Override
-                    public void failed(Throwable why) {
-                        reported.add(why);
+                    public void failed(Throwable cause) {
+                        reported.add(cause);
                     }
                 }),
                 LoopContext.shared(origin),
                 0,
-                (proposal, why) -> {},
+                (proposal, cause) -> {},
                 failures,
                 new RequestMetrics(new Metrics()));
     }

@@ -25,7 +25,7 @@ class EntryBatcherTest implements OutcomeListener {
     }
 
     @Override
-    public void failed(Throwable why) {
+    public void failed(Throwable cause) {
         failed++;
     }
 

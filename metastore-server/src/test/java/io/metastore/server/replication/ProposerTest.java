@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("member")
 class ProposerTest {
     private static final long SELF = 1;
-    private static final long AWAY = 2;
+    private static final long OFFLINE_PEER = 2;
     private static final int MIB = 1 << 20;
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -48,7 +48,7 @@ class ProposerTest {
     private RaftNode start(StateMachine state) throws Exception {
         SlowApplies slow = new SlowApplies(Duration.ofSeconds(1));
         return RaftNode.start(
-                RaftConfig.of("two", SELF, List.of(SELF, AWAY), dir).withTransport(new InProcessNetwork()),
+                RaftConfig.of("two", SELF, List.of(SELF, OFFLINE_PEER), dir).withTransport(new InProcessNetwork()),
                 new Applier(state, state.quota(0), own, slow, metrics, Long.MAX_VALUE),
                 (what, cause) -> {});
     }
@@ -110,13 +110,13 @@ class ProposerTest {
                 RaftNode raft = start(state);
                 Proposer proposer = proposer(raft)) {
             own.add(waiting);
-            assertThatThrownBy(proposer.submit(new Command.RemoveMember(AWAY))::get)
+            assertThatThrownBy(proposer.submit(new Command.RemoveMember(OFFLINE_PEER))::get)
                     .cause()
                     .isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(failure.error())
                             .isEqualTo(EtcdError.TOO_MANY_REQUESTS));
 
             own.remove(waiting);
-            assertThat(proposer.submit(new Command.RemoveMember(AWAY))).isNotDone();
+            assertThat(proposer.submit(new Command.RemoveMember(OFFLINE_PEER))).isNotDone();
         }
     }
 
@@ -140,7 +140,7 @@ class ProposerTest {
             try (Proposer proposer = proposer(raft)) {
                 raft.close();
 
-                CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(AWAY));
+                CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(OFFLINE_PEER));
                 proposer.expire(System.nanoTime() + TIMEOUT.toNanos());
 
                 assertThatThrownBy(outcome::get)
@@ -161,7 +161,7 @@ class ProposerTest {
             proposer.close();
             raft.close();
 
-            CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(AWAY));
+            CompletableFuture<Outcome> outcome = proposer.submit(new Command.RemoveMember(OFFLINE_PEER));
             assertThatThrownBy(outcome::get).cause().isInstanceOfSatisfying(EtcdException.class, failure -> assertThat(
                             failure.error())
                     .isEqualTo(EtcdError.STOPPED));

@@ -222,13 +222,13 @@ class ClientTlsTest {
         startMutual(Map.of(Flag.AUDIT_LOG, log.toString()));
         Issued alice = ca.issue("alice");
         assertThat(put(ca, alice)).isEqualTo(Status.Code.OK);
-        Eventually.await(Duration.ofSeconds(20), () -> "without auth nobody asks who it is", () -> Files.readString(log)
+        Eventually.await(Duration.ofSeconds(20), () -> "an audit line without a user while auth is disabled", () -> Files.readString(log)
                 .contains("\"user\":\"\",\"certificate\":\"alice\",\"remote\":"));
 
         enableAuth(List.of("root", "alice"));
         assertThat(put(ca, alice)).isEqualTo(Status.Code.PERMISSION_DENIED);
         Eventually.await(
-                Duration.ofSeconds(20), () -> "with auth the certificate is who it is", () -> Files.readString(log)
+                Duration.ofSeconds(20), () -> "an audit line with the certificate's name as the user", () -> Files.readString(log)
                         .contains("\"user\":\"alice\",\"certificate\":\"alice\",\"remote\":"));
     }
 
@@ -340,8 +340,8 @@ class ClientTlsTest {
 
     @ParameterizedTest
     @CsvSource({"RSA, RSA", "EC, RSA", "RSA, EC", "Ed25519, Ed25519", "EC, Ed25519", "Ed25519, RSA"})
-    void everyKeyTypeWorksWithAnIntermediateCa(String ofRoot, String below) throws Exception {
-        ca = new TestCa(directory, "root", ofRoot);
+    void everyKeyTypeWorksWithAnIntermediateCa(String rootKeyType, String below) throws Exception {
+        ca = new TestCa(directory, "root", rootKeyType);
         TestCa intermediate = ca.intermediate("intermediate", below);
         install(intermediate.issue("server"));
         startMutual(Map.of());
@@ -455,8 +455,8 @@ class ClientTlsTest {
     @Test
     void replacedTlsContextIsGarbageCollected() throws Exception {
         assumeThat(OpenSsl.isAvailable()).isTrue();
-        SelfSigned made = new SelfSigned(directory.resolve("made"), List.of("localhost"), 1);
-        TlsConfig config = TlsConfig.verifyingNobody(made, List.of(), List.of("TLSv1.3"));
+        SelfSigned generated = new SelfSigned(directory.resolve("made"), List.of("localhost"), 1);
+        TlsConfig config = TlsConfig.verifyingNobody(generated, List.of(), List.of("TLSv1.3"));
 
         SslHandler handler =
                 ServerTls.load(config, Runnable::run).newHandler(new EmbeddedChannel(), Unpooled.EMPTY_BUFFER);
@@ -527,15 +527,15 @@ class ClientTlsTest {
     void versionsBefore12AreRefused() throws Exception {
         start(Map.of());
 
-        assertThat(answerToHello(3)).as("to TLS 1.2").isEqualTo(HANDSHAKE);
-        assertThat(answerToHello(2)).as("to TLS 1.1").isNotEqualTo(HANDSHAKE);
+        assertThat(responseToHello(3)).as("to TLS 1.2").isEqualTo(HANDSHAKE);
+        assertThat(responseToHello(2)).as("to TLS 1.1").isNotEqualTo(HANDSHAKE);
     }
 
     /**
      * Returns the record type sent in response to a ClientHello of version 3.{@code minor}, or -1 if there is none.
      * Java's own client does not speak the old versions.
      */
-    private int answerToHello(int minor) throws IOException {
+    private int responseToHello(int minor) throws IOException {
         ByteBuffer hello = ByteBuffer.allocate(76);
         hello.put(new byte[] {HANDSHAKE, 3, 1, 0, 71, 1, 0, 0, 67, 3, (byte) minor});
         hello.put(new byte[32]); // the client random; then no session, two cipher suites, no compression, extensions
@@ -597,9 +597,9 @@ class ClientTlsTest {
             socket.connect(address());
             socket.setSoTimeout(20_000);
             socket.getOutputStream().write(bytes.getBytes(US_ASCII));
-            InputStream answer = socket.getInputStream();
+            InputStream reply = socket.getInputStream();
             try {
-                return new String(answer.readAllBytes(), US_ASCII);
+                return new String(reply.readAllBytes(), US_ASCII);
             } catch (java.net.SocketException reset) {
                 return "";
             }
@@ -611,13 +611,13 @@ class ClientTlsTest {
         Map<Flag, String> options = Map.of(
                 Flag.CERT_FILE, "", Flag.KEY_FILE, "", Flag.AUTO_TLS, "true", Flag.SELF_SIGNED_CERT_VALIDITY, "3");
         start(options);
-        Path made = directory.resolve("data/fixtures/client/cert.pem");
-        byte[] first = Files.readAllBytes(made);
-        assertThat(Files.getPosixFilePermissions(made.resolveSibling("key.pem")))
+        Path generated = directory.resolve("data/fixtures/client/cert.pem");
+        byte[] first = Files.readAllBytes(generated);
+        assertThat(Files.getPosixFilePermissions(generated.resolveSibling("key.pem")))
                 .hasSize(2);
         SSLContext tls = ((JdkSslContext) SslContextBuilder.forClient()
                         .sslProvider(SslProvider.JDK)
-                        .trustManager(made.toFile())
+                        .trustManager(generated.toFile())
                         .build())
                 .context();
         try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket()) {
@@ -632,7 +632,7 @@ class ClientTlsTest {
         server.close();
 
         start(options);
-        assertThat(Files.readAllBytes(made)).isEqualTo(first);
+        assertThat(Files.readAllBytes(generated)).isEqualTo(first);
     }
 
     @Test

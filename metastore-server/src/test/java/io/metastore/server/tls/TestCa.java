@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** A CA that issues certificates for tests. */
 public final class TestCa {
     private static final Duration LONG = Duration.ofDays(2);
-    private static final GeneralNames EVERY_NAME_OF_LOOPBACK = new GeneralNames(new GeneralName[] {
+    private static final GeneralNames LOOPBACK_NAMES = new GeneralNames(new GeneralName[] {
         new GeneralName(GeneralName.dNSName, "localhost"), new GeneralName(GeneralName.iPAddress, "127.0.0.1")
     });
 
@@ -80,8 +80,8 @@ public final class TestCa {
     }
 
     /** Creates an intermediate CA, which appends its own certificate to those that it issues. */
-    public TestCa intermediate(String itsName, String itsAlgorithm) {
-        return new TestCa(directory, itsName, itsAlgorithm, this);
+    public TestCa intermediate(String caName, String caAlgorithm) {
+        return new TestCa(directory, caName, caAlgorithm, this);
     }
 
     public Path certificate() {
@@ -94,7 +94,7 @@ public final class TestCa {
     }
 
     public Issued issue(String commonName, Instant end) {
-        return issue(commonName, end, EVERY_NAME_OF_LOOPBACK);
+        return issue(commonName, end, LOOPBACK_NAMES);
     }
 
     /** Issues a certificate for only these names, such as {@code new GeneralName(GeneralName.dNSName, "host")}. */
@@ -118,9 +118,9 @@ public final class TestCa {
         for (Issued one : revoked) {
             builder.addCRLEntry(one.serial(), new Date(), CRLReason.keyCompromise);
         }
-        X509CRLHolder made = builder.build(signer());
+        X509CRLHolder signed = builder.build(signer());
         try {
-            Files.write(list, made.getEncoded());
+            Files.write(list, signed.getEncoded());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -157,8 +157,8 @@ public final class TestCa {
                 }));
                 builder.addExtension(Extension.subjectAlternativeName, false, names);
             }
-            X509Certificate made = new JcaX509CertificateConverter().getCertificate(builder.build(signer()));
-            return made.getEncoded();
+            X509Certificate signed = new JcaX509CertificateConverter().getCertificate(builder.build(signer()));
+            return signed.getEncoded();
         } catch (GeneralSecurityException | IOException e) {
             throw new AssertionError(e);
         }

@@ -186,10 +186,10 @@ class ProtocolDetectorTest {
 
     /** Relays bytes until neither side has more to send. */
     private static void exchange(EmbeddedChannel client, EmbeddedChannel server) {
-        boolean talking = true;
-        while (talking) {
-            talking = transfer(client, server);
-            talking |= transfer(server, client);
+        boolean transferredAny = true;
+        while (transferredAny) {
+            transferredAny = transfer(client, server);
+            transferredAny |= transfer(server, client);
         }
     }
 

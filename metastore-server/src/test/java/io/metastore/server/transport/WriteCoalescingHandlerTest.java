@@ -71,7 +71,7 @@ class WriteCoalescingHandlerTest {
         return Unpooled.copiedBuffer(text, US_ASCII);
     }
 
-    private static ByteBuf outsideOfTheHeap(int bytes) {
+    private static ByteBuf offHeapBuffer(int bytes) {
         return Unpooled.directBuffer(bytes).writeZero(bytes);
     }
 
@@ -93,7 +93,7 @@ class WriteCoalescingHandlerTest {
 
     @Test
     void largeBuffersPassUnchangedAndInOrder() {
-        ByteBuf large = outsideOfTheHeap(WriteCoalescingHandler.MAX_COPIED_BYTES + 1);
+        ByteBuf large = offHeapBuffer(WriteCoalescingHandler.MAX_COPIED_BYTES + 1);
         for (ByteBuf next : List.of(bytes("a"), bytes("b"), large, bytes("c"), bytes("d"))) {
             connection.write(next);
         }
@@ -108,7 +108,7 @@ class WriteCoalescingHandlerTest {
 
     @Test
     void singleBufferIsNotCopied() {
-        ByteBuf alone = outsideOfTheHeap(17);
+        ByteBuf alone = offHeapBuffer(17);
         connection.write(alone);
 
         connection.flush();
@@ -158,7 +158,7 @@ class WriteCoalescingHandlerTest {
         assertThat(flushes).isZero();
 
         for (int bytes : new int[] {1, WriteCoalescingHandler.MAX_COPIED_BYTES + 1}) {
-            connection.write(outsideOfTheHeap(bytes));
+            connection.write(offHeapBuffer(bytes));
             connection.flush();
             connection.flush();
         }
@@ -210,7 +210,7 @@ class WriteCoalescingHandlerTest {
     void nothingIsSentAfterAnAllocationFailure() {
         EmbeddedChannel full = new EmbeddedChannel(new WriteCoalescingHandler());
         full.config().setAllocator(new Full());
-        List<ByteBuf> frame = List.of(bytes("head"), outsideOfTheHeap(WriteCoalescingHandler.MAX_COPIED_BYTES + 1));
+        List<ByteBuf> frame = List.of(bytes("head"), offHeapBuffer(WriteCoalescingHandler.MAX_COPIED_BYTES + 1));
         List<ChannelFuture> writes = frame.stream().map(full::write).toList();
 
         full.flush();

@@ -73,8 +73,8 @@ final class AccessTable {
     }
 
     /** Builds the table from a server that has no users yet. */
-    String of(Channel itsChannel) {
-        server = itsChannel;
+    String of(Channel serverChannel) {
+        server = serverChannel;
         enableWithUsers();
         add(CALLERS, "call");
         for (Rpc call : EveryMethod.refused()) {
@@ -94,7 +94,7 @@ final class AccessTable {
                     .setRangeEnd(range.end())
                     .build();
             line(Rpc.of(WatchGrpc.getWatchMethod(), watch).toString(), caller -> {
-                Answer first = FirstWatchResponse.of(server, watch, token(caller));
+                RpcResult first = FirstWatchResponse.of(server, watch, token(caller));
                 return first.isOk() ? word(first.message(WatchResponse.class).getCancelReason()) : word(first);
             });
         }
@@ -120,8 +120,8 @@ final class AccessTable {
         return String.join("\n", lines) + "\n";
     }
 
-    private void line(String call, Function<String, String> answer) {
-        add(CALLERS.stream().map(answer).toList(), call);
+    private void line(String call, Function<String, String> result) {
+        add(CALLERS.stream().map(result).toList(), call);
     }
 
     private void add(List<String> cells, String call) {
@@ -130,8 +130,8 @@ final class AccessTable {
         lines.add(LINE.formatted(all.toArray()));
     }
 
-    private static String word(Answer answer) {
-        return word(answer.isOk() ? "" : answer.code() + " " + answer.text());
+    private static String word(RpcResult result) {
+        return word(result.isOk() ? "" : result.code() + " " + result.text());
     }
 
     /** An authorized call that fails for another reason also counts as "let in". */
@@ -148,7 +148,7 @@ final class AccessTable {
         return refusal.isEmpty() ? "ok" : "let-in";
     }
 
-    private Answer as(String caller, Rpc call) {
+    private RpcResult as(String caller, Rpc call) {
         String token = token(caller);
         return (token.isEmpty() ? call : call.withMetadata("token", token))
                 .on(server)
@@ -187,12 +187,12 @@ final class AccessTable {
 
     private void enableWithUsers() {
         for (String user : List.of("root", "no-role", "other-keys", ADMIN)) {
-            must(
+            callOrFail(
                     AuthGrpc.getUserAddMethod(),
                     AuthUserAddRequest.newBuilder().setName(user).setPassword("p"));
         }
-        must(AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName("m"));
-        must(
+        callOrFail(AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName("m"));
+        callOrFail(
                 AuthGrpc.getRoleGrantPermissionMethod(),
                 AuthRoleGrantPermissionRequest.newBuilder()
                         .setName("m")
@@ -203,19 +203,19 @@ final class AccessTable {
         grant("other-keys", "m");
         grant(ADMIN, "root");
         grant("root", "root");
-        must(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.newBuilder());
+        callOrFail(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.newBuilder());
     }
 
     private void grant(String user, String role) {
-        must(
+        callOrFail(
                 AuthGrpc.getUserGrantRoleMethod(),
                 AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role));
     }
 
-    private void must(MethodDescriptor<?, ?> method, Message.Builder request) {
-        Answer answer = Rpc.of(method, request.build()).on(server).join();
-        if (!answer.isOk()) {
-            throw new AssertionError(method.getFullMethodName() + ": " + answer);
+    private void callOrFail(MethodDescriptor<?, ?> method, Message.Builder request) {
+        RpcResult result = Rpc.of(method, request.build()).on(server).join();
+        if (!result.isOk()) {
+            throw new AssertionError(method.getFullMethodName() + ": " + result);
         }
     }
 }

@@ -92,11 +92,11 @@ class AuthIT {
         AccessTable table = new AccessTable(directory);
         try (ProcessMember etcd = member(Binaries.etcd().withFlags("--auth-token=" + table.tokenOptions()), "etcd")) {
             ManagedChannel channel = etcd.channel();
-            String answered = table.of(channel);
+            String actual = table.of(channel);
             channel.shutdownNow();
             // Replace the checked-in table with this file when calls are added.
-            Files.writeString(Path.of("target", "access.txt"), answered);
-            assertThat(answered).isEqualTo(AccessTable.expected());
+            Files.writeString(Path.of("target", "access.txt"), actual);
+            assertThat(actual).isEqualTo(AccessTable.expected());
         }
     }
 

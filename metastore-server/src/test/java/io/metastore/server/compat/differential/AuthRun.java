@@ -42,22 +42,22 @@ final class AuthRun {
     }
 
     /** Calls with the user's latest token, if any. Authenticates again if that token is no longer valid. */
-    Answer call(String user, Rpc rpc) {
+    RpcResult call(String user, Rpc rpc) {
         Tokens known = tokens.get(user);
         run.remember("as '" + user + "':");
-        Answer answer = known == null ? run.call(rpc) : run.call(rpc, with(known.first()), with(known.second()));
-        if (answer.isOk() && rpc.request() instanceof AuthEnableRequest) {
+        RpcResult result = known == null ? run.call(rpc) : run.call(rpc, with(known.first()), with(known.second()));
+        if (result.isOk() && rpc.request() instanceof AuthEnableRequest) {
             enabled = true;
-        } else if (answer.isOk() && rpc.request() instanceof AuthDisableRequest) {
+        } else if (result.isOk() && rpc.request() instanceof AuthDisableRequest) {
             enabled = false;
         }
-        if (REFUSED_TOKENS.contains(answer.text()) && passwords.containsKey(user)) {
+        if (REFUSED_TOKENS.contains(result.text()) && passwords.containsKey(user)) {
             authenticate(user);
         }
-        return answer;
+        return result;
     }
 
-    Answer call(String user, MethodDescriptor<?, ?> method, Message request) {
+    RpcResult call(String user, MethodDescriptor<?, ?> method, Message request) {
         return call(user, Rpc.of(method, request));
     }
 
@@ -69,20 +69,20 @@ final class AuthRun {
     void watch(String user, WatchCreateRequest request) {
         Tokens known = tokens.getOrDefault(user, new Tokens("", ""));
         run.remember("as '" + user + "': watch " + request);
-        Answer first = FirstWatchResponse.of(run.first().channel(), request, known.first());
-        Answer second = FirstWatchResponse.of(run.second().channel(), request, known.second());
-        run.compareAnswers(Rpc.of(io.metastore.api.rpc.WatchGrpc.getWatchMethod(), request), first, second);
+        RpcResult first = FirstWatchResponse.of(run.first().channel(), request, known.first());
+        RpcResult second = FirstWatchResponse.of(run.second().channel(), request, known.second());
+        run.compareResults(Rpc.of(io.metastore.api.rpc.WatchGrpc.getWatchMethod(), request), first, second);
     }
 
     void authenticate(String user, String password) {
-        Answer answer = run.call(Rpc.of(
+        RpcResult result = run.call(Rpc.of(
                 AuthGrpc.getAuthenticateMethod(),
                 AuthenticateRequest.newBuilder()
                         .setName(user)
                         .setPassword(password)
                         .build()));
-        if (answer.isOk()) {
-            List<Answer> both = run.latest();
+        if (result.isOk()) {
+            List<RpcResult> both = run.latest();
             tokens.put(
                     user,
                     new Tokens(

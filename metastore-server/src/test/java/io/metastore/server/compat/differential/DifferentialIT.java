@@ -33,16 +33,16 @@ class DifferentialIT {
 
     private static final int REQUESTS = Integer.getInteger("differential.requests", 20_000);
     /** The number of auth requests per token type. */
-    private static final int OF_USERS = REQUESTS / 8;
+    private static final int AUTH_REQUESTS = REQUESTS / 8;
 
-    private static final int OF_QUEUES = REQUESTS / 20;
-    private static final int OF_GATEWAY = REQUESTS / 5;
-    private static final int OF_KEYS = REQUESTS - 2 * OF_USERS - OF_QUEUES - OF_GATEWAY;
+    private static final int QUEUE_REQUESTS = REQUESTS / 20;
+    private static final int GATEWAY_REQUESTS = REQUESTS / 5;
+    private static final int KV_REQUESTS = REQUESTS - 2 * AUTH_REQUESTS - QUEUE_REQUESTS - GATEWAY_REQUESTS;
 
     private static final int RESTARTS = Integer.getInteger("differential.restarts", 2);
-    private static final int RARITY_EVERY = 1_000;
+    private static final int RARE_STEP_INTERVAL = 1_000;
 
-    private static final Tally TALLY = new Tally();
+    private static final RequestCounts REQUEST_COUNTS = new RequestCounts();
 
     private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
 
@@ -51,19 +51,19 @@ class DifferentialIT {
 
     @AfterAll
     static void printSummary() {
-        System.out.printf("differential: requests answered alike%n%s%n", TALLY);
+        System.out.printf("differential: requests with matching responses%n%s%n", REQUEST_COUNTS);
     }
 
     @Test
     void keysLeasesWatchesClusterAndMaintenance() {
-        TALLY.add(compare("keys", Binaries.metastore(), OF_KEYS, run -> run.run(OF_KEYS, RARITY_EVERY, RESTARTS)));
+        REQUEST_COUNTS.add(compare("keys", Binaries.metastore(), KV_REQUESTS, run -> run.run(KV_REQUESTS, RARE_STEP_INTERVAL, RESTARTS)));
     }
 
     /** Guards against a comparison that is wrong about etcd, or depends on timing. */
     @Test
     void twoEtcdServersRespondIdentically() {
-        int steps = Integer.getInteger("differential.etcd.requests", OF_KEYS / 5);
-        compare("etcd", Binaries.etcd(), steps, run -> run.run(steps, RARITY_EVERY, RESTARTS));
+        int steps = Integer.getInteger("differential.etcd.requests", KV_REQUESTS / 5);
+        compare("etcd", Binaries.etcd(), steps, run -> run.run(steps, RARE_STEP_INTERVAL, RESTARTS));
     }
 
     @ParameterizedTest
@@ -73,11 +73,11 @@ class DifferentialIT {
         String flag = tokens.equals("simple")
                 ? "--auth-token=simple"
                 : "--auth-token=jwt,sign-method=HS256,ttl=20m,priv-key=" + secret;
-        TALLY.add(compare(
+        REQUEST_COUNTS.add(compare(
                 "users with " + tokens + " tokens",
                 Binaries.metastore(),
-                OF_USERS,
-                run -> run.repeat(OF_USERS, new AuthGenerator(SEED, new AuthRun(run))::step),
+                AUTH_REQUESTS,
+                run -> run.repeat(AUTH_REQUESTS, new AuthGenerator(SEED, new AuthRun(run))::step),
                 flag));
     }
 
@@ -86,22 +86,22 @@ class DifferentialIT {
         Map<String, Integer> calls = compare(
                 "queues",
                 Binaries.metastore(),
-                OF_QUEUES,
-                run -> run.repeat(OF_QUEUES, new QueueGenerator(SEED, run, new QueueRun(run))::step));
+                QUEUE_REQUESTS,
+                run -> run.repeat(QUEUE_REQUESTS, new QueueGenerator(SEED, run, new QueueRun(run))::step));
         calls.remove(KVGrpc.getRangeMethod().getFullMethodName()); // mostly polls for waiters
-        TALLY.add(calls);
+        REQUEST_COUNTS.add(calls);
     }
 
     @Test
     void gateway() throws IOException {
-        System.out.printf("differential: gateway, seed %d, %d steps%n", SEED, OF_GATEWAY);
+        System.out.printf("differential: gateway, seed %d, %d steps%n", SEED, GATEWAY_REQUESTS);
         GatewayRun run = new GatewayRun(SEED);
         try (ProcessMember first = member(Binaries.etcd(), "first").start();
                 ProcessMember second = member(Binaries.metastore(), "second").start()) {
-            run.run(first, second, OF_GATEWAY);
+            run.run(first, second, GATEWAY_REQUESTS);
         }
         System.out.printf("differential: gateway, seed %d, no difference%n%s%n", SEED, run.summary());
-        TALLY.add(run.calls());
+        REQUEST_COUNTS.add(run.calls());
     }
 
     /** Compares etcd with another server, both started with these flags. Returns the call count per method. */

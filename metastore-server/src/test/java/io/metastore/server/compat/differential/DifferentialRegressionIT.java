@@ -243,17 +243,17 @@ class DifferentialRegressionIT {
         TxnRequest txn =
                 deleteFromK0AndPut("ignore_value".equals(option) ? put.setIgnoreValue(true) : put.setIgnoreLease(true));
 
-        Answer answer = Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
+        RpcResult result = Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
 
-        System.out.println(option + " of a key deleted in the same txn: " + answer);
-        assertThat(answer.code()).isIn(Status.Code.OK, Status.Code.INVALID_ARGUMENT);
+        System.out.println(option + " of a key deleted in the same txn: " + result);
+        assertThat(result.code()).isIn(Status.Code.OK, Status.Code.INVALID_ARGUMENT);
         second.restart(true);
-        Answer after = Rpc.of(
+        RpcResult after = Rpc.of(
                         KVGrpc.getRangeMethod(),
                         RangeRequest.newBuilder().setKey(Keys.utf8("k1")).build())
                 .on(second.channel())
                 .join();
-        assertThat(after.message(RangeResponse.class).getHeader().getRevision()).isEqualTo(answer.isOk() ? 3 : 2);
+        assertThat(after.message(RangeResponse.class).getHeader().getRevision()).isEqualTo(result.isOk() ? 3 : 2);
     }
 
     /** etcd 3.7.3 loses the key and crashes when it is read, so only MetaStore is tested. */
@@ -264,7 +264,7 @@ class DifferentialRegressionIT {
         Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
         CompactionRequest compaction =
                 CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build();
-        Answer compacted = Rpc.of(KVGrpc.getCompactMethod(), compaction)
+        RpcResult compacted = Rpc.of(KVGrpc.getCompactMethod(), compaction)
                 .on(second.channel())
                 .join();
         assertThat(compacted.isOk()).isTrue();
@@ -272,7 +272,7 @@ class DifferentialRegressionIT {
         second.restart(true);
 
         RangeRequest read = RangeRequest.newBuilder().setKey(Keys.utf8("k1")).build();
-        Answer after =
+        RpcResult after =
                 Rpc.of(KVGrpc.getRangeMethod(), read).on(second.channel()).join();
         assertThat(after.message(RangeResponse.class).getKvs(0).getValue()).isEqualTo(Keys.utf8("new"));
     }

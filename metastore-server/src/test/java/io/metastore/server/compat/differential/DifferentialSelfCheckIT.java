@@ -26,35 +26,35 @@ class DifferentialSelfCheckIT {
     private static final long SEED = 3;
 
     private static final int ENOUGH_STEPS = 4_000;
-    private static final int EVERY = 3;
-    private static final int LIES = Integer.getInteger("differential.lies", 8);
+    private static final int FAULT_INTERVAL = 3;
+    private static final int FAULT_COUNT = Integer.getInteger("differential.lies", 8);
 
     @TempDir
     Path directory;
 
     /** Returns a different random sample in each build. {@code -Ddifferential.lies=1000} selects all. */
-    static List<Lie> lies() {
-        List<Lie> lies = new ArrayList<>(Lie.all());
+    static List<ResponseFault> faults() {
+        List<ResponseFault> faults = new ArrayList<>(ResponseFault.all());
         long seed = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
-        Collections.shuffle(lies, new Random(seed));
-        return lies.subList(0, Math.min(LIES, lies.size()));
+        Collections.shuffle(faults, new Random(seed));
+        return faults.subList(0, Math.min(FAULT_COUNT, faults.size()));
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("lies")
-    void detectsAlteredResponse(Lie lie) {
+    @MethodSource("faults")
+    void detectsAlteredResponse(ResponseFault fault) {
         try (ProcessMember a = member("a").start();
                 ProcessMember b = member("b").start();
-                LyingProxy proxy = new LyingProxy(b.channel(), lie, EVERY);
+                FaultInjectingProxy proxy = new FaultInjectingProxy(b.channel(), fault, FAULT_INTERVAL);
                 Side first = new Side("etcd", a, ProcessMember::channel);
-                Side second = new Side("liar", b, member -> proxy.channel())) {
+                Side second = new Side("faulty", b, member -> proxy.channel())) {
             Difference found = catchThrowableOfType(Difference.class, () -> run(first, second));
 
-            assertThat(proxy.told()).as("lies told").isPositive();
-            assertThat(found).as("difference after %d lies", proxy.told()).isNotNull();
+            assertThat(proxy.alteredCount()).as("injected faults").isPositive();
+            assertThat(found).as("difference after %d injected faults", proxy.alteredCount()).isNotNull();
             System.out.printf(
-                    "%s: after %d told, %s%n",
-                    lie, proxy.told(), found.getMessage().lines().findFirst().orElse(""));
+                    "%s: after %d injected faults, %s%n",
+                    fault, proxy.alteredCount(), found.getMessage().lines().findFirst().orElse(""));
         }
     }
 

@@ -26,7 +26,7 @@ import java.time.Duration;
 final class Episodes {
 
     private static final Duration EXPIRY_SLACK = Duration.ofSeconds(20);
-    private static final long MORTAL_LEASE = 1_000_001;
+    private static final long EXPIRING_LEASE = 1_000_001;
     private static final int LARGE_VALUES = 14;
     private static final int LARGE_VALUE_BYTES = 200 << 10;
 
@@ -56,7 +56,7 @@ final class Episodes {
             run.call(Rpc.of(
                     LeaseGrpc.getLeaseGrantMethod(),
                     LeaseGrantRequest.newBuilder()
-                            .setID(MORTAL_LEASE + i)
+                            .setID(EXPIRING_LEASE + i)
                             .setTTL(ttls[i])
                             .build()));
         }
@@ -65,23 +65,23 @@ final class Episodes {
                     KVGrpc.getPutMethod(),
                     PutRequest.newBuilder()
                             .setKey(Keys.utf8(key))
-                            .setLease(MORTAL_LEASE)
+                            .setLease(EXPIRING_LEASE)
                             .build()));
         }
         run.call(Rpc.of(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
-                LeaseKeepAliveRequest.newBuilder().setID(MORTAL_LEASE).build()));
-        run.call(timeToLive(MORTAL_LEASE));
+                LeaseKeepAliveRequest.newBuilder().setID(EXPIRING_LEASE).build()));
+        run.call(timeToLive(EXPIRING_LEASE));
         run.call(Rpc.of(
                 LeaseGrpc.getLeaseTimeToLiveMethod(),
                 LeaseTimeToLiveRequest.newBuilder()
-                        .setID(MORTAL_LEASE)
+                        .setID(EXPIRING_LEASE)
                         .setKeys(true)
                         .build()));
         for (int i = 0; i < ttls.length; i++) {
-            run.knowledge().forgetLease(MORTAL_LEASE + i);
-            awaitExpiry(run.first(), MORTAL_LEASE + i, granted, Math.max(2, ttls[i]));
-            awaitExpiry(run.second(), MORTAL_LEASE + i, granted, Math.max(2, ttls[i]));
+            run.state().forgetLease(EXPIRING_LEASE + i);
+            awaitExpiry(run.first(), EXPIRING_LEASE + i, granted, Math.max(2, ttls[i]));
+            awaitExpiry(run.second(), EXPIRING_LEASE + i, granted, Math.max(2, ttls[i]));
         }
         run.call(Rpc.of(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()));
         run.call(Rpc.of(
@@ -92,19 +92,19 @@ final class Episodes {
 
     /** Waits until the lease expires, and fails if it expires early. */
     static void awaitExpiry(Side side, long lease, long grantedNanos, long ttlSeconds) {
-        Rpc question = timeToLive(lease);
+        Rpc ttlRequest = timeToLive(lease);
         Eventually.await(
                 EXPIRY_SLACK,
-                () -> "%s ends lease %d of %d s".formatted(side.name(), lease, ttlSeconds),
-                () -> question.on(side.channel())
+                () -> "%s expires lease %d with TTL %d s".formatted(side.name(), lease, ttlSeconds),
+                () -> ttlRequest.on(side.channel())
                                 .join()
                                 .message(LeaseTimeToLiveResponse.class)
                                 .getTTL()
                         == -1);
-        long lived = System.nanoTime() - grantedNanos;
-        if (lived < Duration.ofSeconds(ttlSeconds).toNanos()) {
-            throw new Difference("%s ended lease %d of %d s after %s"
-                    .formatted(side.name(), lease, ttlSeconds, Duration.ofNanos(lived)));
+        long lifetimeNanos = System.nanoTime() - grantedNanos;
+        if (lifetimeNanos < Duration.ofSeconds(ttlSeconds).toNanos()) {
+            throw new Difference("%s expired lease %d with TTL %d s after %s"
+                    .formatted(side.name(), lease, ttlSeconds, Duration.ofNanos(lifetimeNanos)));
         }
     }
 
@@ -123,7 +123,7 @@ final class Episodes {
     }
 
     private void fragments() {
-        long from = run.knowledge().revision() + 1;
+        long from = run.state().revision() + 1;
         for (int i = 0; i < LARGE_VALUES; i++) {
             run.call(Rpc.of(
                     KVGrpc.getPutMethod(),
@@ -142,7 +142,7 @@ final class Episodes {
                             .setStartRevision(from)
                             .setFragment(fragment)
                             .build(),
-                    run.knowledge().compacted(),
+                    run.state().compacted(),
                     run::fence);
         }
         run.mix().streams().remove(stream);
@@ -158,13 +158,13 @@ final class Episodes {
     /** The servers choose different IDs, so each ID is checked separately: it must be positive, new and usable. */
     private void serverChosenLease() {
         for (Side side : new Side[] {run.first(), run.second()}) {
-            Answer granted = on(
+            RpcResult granted = on(
                     side,
                     Rpc.of(
                             LeaseGrpc.getLeaseGrantMethod(),
                             LeaseGrantRequest.newBuilder().setTTL(600).build()));
             long id = granted.message(LeaseGrantResponse.class).getID();
-            if (id <= 0 || run.knowledge().leases().contains(id)) {
+            if (id <= 0 || run.state().leases().contains(id)) {
                 throw new Difference("%s chose lease id %d".formatted(side.name(), id));
             }
             LeaseTimeToLiveResponse left = on(side, timeToLive(id)).message(LeaseTimeToLiveResponse.class);
@@ -181,16 +181,16 @@ final class Episodes {
     }
 
     /** Makes the call on one side only, and fails on an error. */
-    static Answer on(Side side, Rpc rpc) {
-        Answer answer = rpc.on(side.channel()).join();
-        if (!answer.isOk()) {
-            throw new Difference("%s refuses %s: %s".formatted(side.name(), rpc, answer));
+    static RpcResult on(Side side, Rpc rpc) {
+        RpcResult result = rpc.on(side.channel()).join();
+        if (!result.isOk()) {
+            throw new Difference("%s refuses %s: %s".formatted(side.name(), rpc, result));
         }
-        return answer;
+        return result;
     }
 
     private void disarm() {
-        Answer alarms = run.call(Rpc.of(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()));
+        RpcResult alarms = run.call(Rpc.of(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()));
         for (AlarmMember alarm : alarms.message(AlarmResponse.class).getAlarmsList()) {
             run.call(Rpc.of(
                     MaintenanceGrpc.getAlarmMethod(),
@@ -200,18 +200,18 @@ final class Episodes {
                             .setAlarm(alarm.getAlarm())
                             .build()));
         }
-        run.knowledge().alarmsAreOff();
+        run.state().alarmsCleared();
     }
 
     private void restart() {
         disarm();
         run.mix().barrier(run.fence());
         run.mix().abandon();
-        boolean byForce = restarts++ % 2 == 0;
-        long begun = System.nanoTime();
-        run.first().restart(byForce);
-        run.second().restart(byForce);
-        run.knowledge().restarted(Duration.ofNanos(System.nanoTime() - begun));
+        boolean forcibly = restarts++ % 2 == 0;
+        long startNanos = System.nanoTime();
+        run.first().restart(forcibly);
+        run.second().restart(forcibly);
+        run.state().restarted(Duration.ofNanos(System.nanoTime() - startNanos));
         run.call(Rpc.of(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()));
         run.call(Rpc.of(
                 KVGrpc.getRangeMethod(),

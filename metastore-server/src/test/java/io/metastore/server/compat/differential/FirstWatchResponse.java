@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
 
 /** Captures a server's first response to a watch create request, and discards the watch. */
 final class FirstWatchResponse extends ClientCall.Listener<WatchResponse> {
-    private final CompletableFuture<Answer> answer = new CompletableFuture<>();
+    private final CompletableFuture<RpcResult> result = new CompletableFuture<>();
 
     private FirstWatchResponse() {}
 
     /** An empty token makes the call unauthenticated. */
-    static Answer of(Channel channel, WatchCreateRequest request, String token) {
+    static RpcResult of(Channel channel, WatchCreateRequest request, String token) {
         FirstWatchResponse response = new FirstWatchResponse();
         ClientCall<WatchRequest, WatchResponse> call = channel.newCall(
                 WatchGrpc.getWatchMethod(), CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS));
@@ -32,18 +32,18 @@ final class FirstWatchResponse extends ClientCall.Listener<WatchResponse> {
         call.start(response, headers);
         call.request(1);
         call.sendMessage(WatchRequest.newBuilder().setCreateRequest(request).build());
-        Answer answer = response.answer.join();
+        RpcResult result = response.result.join();
         call.cancel("seen", null);
-        return answer;
+        return result;
     }
 
     @Override
     public void onMessage(WatchResponse message) {
-        answer.complete(Answer.of(List.of(message), Status.OK));
+        result.complete(RpcResult.of(List.of(message), Status.OK));
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        answer.complete(Answer.of(List.<Message>of(), status));
+        result.complete(RpcResult.of(List.<Message>of(), status));
     }
 }

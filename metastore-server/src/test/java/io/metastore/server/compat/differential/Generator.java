@@ -37,20 +37,20 @@ final class Generator {
         this.maintenance = new MaintenanceGenerator(random, kv);
     }
 
-    Step next(Knowledge knowledge, WatchMix mix) {
-        if (knowledge.alarmed() && --alarmStepsLeft <= 0) {
+    Step next(InferredState state, WatchMix mix) {
+        if (state.alarmed() && --alarmStepsLeft <= 0) {
             return new Step.Play(Step.Episode.DISARM);
         }
         if (random.nextInt(400) == 0) {
             return new Step.Http(random.nextBoolean() ? "/health" : "/version");
         }
         // Skip watch steps during an alarm, which rejects most writes.
-        Step watch = knowledge.alarmed() ? null : watches.next(knowledge, mix);
-        return watch != null ? watch : new Step.Call(request(knowledge));
+        Step watch = state.alarmed() ? null : watches.next(state, mix);
+        return watch != null ? watch : new Step.Call(request(state));
     }
 
     /** Chooses an infrequent scenario. Most consist of several calls. */
-    Step rarity() {
+    Step rareStep() {
         return switch (random.nextInt(8)) {
             case 0 -> new Step.Play(Step.Episode.FRAGMENTS);
             case 1 -> new Step.Play(Step.Episode.QUIET);
@@ -62,8 +62,8 @@ final class Generator {
         };
     }
 
-    private Rpc request(Knowledge knowledge) {
-        Rpc rpc = plainRequest(knowledge);
+    private Rpc request(InferredState state) {
+        Rpc rpc = plainRequest(state);
         int choice = random.nextInt(60);
         if (choice == 0) {
             return rpc.withMetadata("hasleader", "true");
@@ -71,33 +71,33 @@ final class Generator {
         return choice == 1 ? rpc.withMetadata("client-api-version", "3.7") : rpc;
     }
 
-    private Rpc plainRequest(Knowledge knowledge) {
+    private Rpc plainRequest(InferredState state) {
         int choice = random.nextInt(1000);
         if (choice < 260) {
-            return Rpc.of(KVGrpc.getPutMethod(), kv.put(knowledge));
+            return Rpc.of(KVGrpc.getPutMethod(), kv.put(state));
         }
         if (choice < 350) {
             return Rpc.of(KVGrpc.getDeleteRangeMethod(), kv.delete());
         }
         if (choice < 570) {
-            return Rpc.of(KVGrpc.getRangeMethod(), kv.range(knowledge));
+            return Rpc.of(KVGrpc.getRangeMethod(), kv.range(state));
         }
         if (choice < 630) {
-            return Rpc.of(KVGrpc.getRangeStreamMethod(), kv.stream(knowledge));
+            return Rpc.of(KVGrpc.getRangeStreamMethod(), kv.stream(state));
         }
         if (choice < 850) {
-            return Rpc.of(KVGrpc.getTxnMethod(), txn.next(knowledge));
+            return Rpc.of(KVGrpc.getTxnMethod(), txn.next(state));
         }
         if (choice < 853) {
             return Rpc.of(KVGrpc.getTxnMethod(), txn.bulk());
         }
         if (choice < 857) {
-            return Rpc.of(KVGrpc.getCompactMethod(), kv.compact(knowledge));
+            return Rpc.of(KVGrpc.getCompactMethod(), kv.compact(state));
         }
-        return choice < 945 ? lease(knowledge) : maintenance.next(knowledge);
+        return choice < 945 ? lease(state) : maintenance.next(state);
     }
 
-    private Rpc lease(Knowledge knowledge) {
+    private Rpc lease(InferredState state) {
         int choice = random.nextInt(100);
         if (choice < 35) {
             return Rpc.of(LeaseGrpc.getLeaseGrantMethod(), grant());
@@ -105,13 +105,13 @@ final class Generator {
         if (choice < 50) {
             return Rpc.of(
                     LeaseGrpc.getLeaseRevokeMethod(),
-                    LeaseRevokeRequest.newBuilder().setID(kv.lease(knowledge)).build());
+                    LeaseRevokeRequest.newBuilder().setID(kv.lease(state)).build());
         }
         if (choice < 70) {
             LeaseKeepAliveRequest[] requests = new LeaseKeepAliveRequest[random.nextInt(4)];
             for (int i = 0; i < requests.length; i++) {
                 requests[i] = LeaseKeepAliveRequest.newBuilder()
-                        .setID(kv.lease(knowledge))
+                        .setID(kv.lease(state))
                         .build();
             }
             return Rpc.of(LeaseGrpc.getLeaseKeepAliveMethod(), requests);
@@ -120,7 +120,7 @@ final class Generator {
             return Rpc.of(
                     LeaseGrpc.getLeaseTimeToLiveMethod(),
                     LeaseTimeToLiveRequest.newBuilder()
-                            .setID(kv.lease(knowledge))
+                            .setID(kv.lease(state))
                             .setKeys(random.nextBoolean())
                             .build());
         }

@@ -12,7 +12,7 @@ final class Keys {
     static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
     static final int BULK_KEYS = 300;
 
-    private static final ByteString[] ODD = {
+    private static final ByteString[] UNUSUAL_KEYS = {
         ZERO,
         ByteString.copyFrom(new byte[] {0, 0}),
         ByteString.copyFrom(new byte[] {(byte) 0xff}),
@@ -42,7 +42,7 @@ final class Keys {
         if (choice < 90) {
             return bulk(random.nextInt(BULK_KEYS));
         }
-        return choice < 99 ? ODD[random.nextInt(ODD.length)] : ByteString.EMPTY;
+        return choice < 99 ? UNUSUAL_KEYS[random.nextInt(UNUSUAL_KEYS.length)] : ByteString.EMPTY;
     }
 
     static ByteString bulk(int number) {

@@ -22,42 +22,42 @@ import java.util.stream.Stream;
  * which must then be equal. Nothing else is excluded from the comparison.
  */
 enum KnownDifference {
-    HEADER_IDS("cluster, member and term belong to the server; that they are set or not set is compared, and that they"
-            + " are the server's own") {
+    HEADER_IDS("Cluster ID, member ID and term are server-specific. We compare whether they are set and are the"
+            + " server's own.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return new Pair(maskHeaders(pair.first(), first), maskHeaders(pair.second(), second));
         }
     },
-    STATUS_NUMBERS("sizes, raft index and term are those of an implementation; that they are positive is compared. The"
-            + " patch number of the version too: we follow 3.7, not each of its patches") {
+    STATUS_NUMBERS("Sizes, Raft index and term are implementation-specific, so we compare only whether they are"
+            + " positive. The patch version is ignored: MetaStore follows 3.7, not each patch release.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof StatusResponse a && pair.second() instanceof StatusResponse b
                     ? new Pair(maskStatus(a, first), maskStatus(b, second))
                     : pair;
         }
     },
-    OWN_URLS("the two servers listen on different ports") {
+    OWN_URLS("The two servers listen on different ports.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof MemberListResponse a && pair.second() instanceof MemberListResponse b
                     ? new Pair(maskMembers(a, first), maskMembers(b, second))
                     : pair;
         }
     },
-    ALARM_ORDER("etcd keeps alarms in a hash map, so their order is by chance; and the member's own id, as above") {
+    ALARM_ORDER("etcd keeps alarms in a hash map, so their order is arbitrary. The member ID is server-specific.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof AlarmResponse a && pair.second() instanceof AlarmResponse b
                     ? new Pair(maskAlarms(a, first), maskAlarms(b, second))
                     : pair;
         }
     },
-    BACKEND_HASH("Hash covers the bytes of the whole store file, which only bbolt has; that it answers is compared."
-            + " HashKV, over the key space, is compared exactly") {
+    BACKEND_HASH("Hash covers the bytes of the bbolt file, so its value is ignored. HashKV, which covers the key"
+            + " space, is compared exactly.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof HashResponse a && pair.second() instanceof HashResponse b
                     ? new Pair(
                             a.toBuilder().clearHash().build(),
@@ -65,99 +65,94 @@ enum KnownDifference {
                     : pair;
         }
     },
-    REMAINING_TTL("the clock runs on between the two calls, and starts anew with each server that is restarted: three"
-            + " seconds are allowed, and what the restarts took. etcd lists the keys of a lease in no order") {
+    REMAINING_TTL("Time passes between the two calls, and a restart resets lease timers. The tolerance is three"
+            + " seconds plus the duration of the restarts. etcd lists a lease's keys in arbitrary order.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof LeaseTimeToLiveResponse a
                             && pair.second() instanceof LeaseTimeToLiveResponse b
-                    ? levelTimeToLive(a, b, knowledge.blurSeconds())
+                    ? normalizeTimeToLive(a, b, state.toleranceSeconds())
                     : pair;
         }
     },
-    TOKENS("a token is random, or signed at its own second; that it has the form that it must have is compared") {
+    TOKENS("A token is random or contains a timestamp, so only its format is compared.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof AuthenticateResponse a && pair.second() instanceof AuthenticateResponse b
                     ? new Pair(maskToken(a), maskToken(b))
                     : pair;
         }
     },
-    LEASE_ORDER("leases are listed by remaining time; where two end within three seconds of each other, their order is"
-            + " a matter of milliseconds") {
+    LEASE_ORDER("Leases are listed by remaining TTL. If two expire within three seconds of each other, their order"
+            + " depends on timing.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair.first() instanceof LeaseLeasesResponse a
                             && pair.second() instanceof LeaseLeasesResponse b
-                            && isOrderedByEnd(a, knowledge)
-                            && isOrderedByEnd(b, knowledge)
+                            && isOrderedByExpiry(a, state)
+                            && isOrderedByExpiry(b, state)
                     ? new Pair(sortLeases(a), sortLeases(b))
                     : pair;
         }
     },
-    SORT_TIES("etcd's sort is not stable above twelve keys: keys of equal sort value come in any order, and a limit may"
-            + " cut anywhere among them. That each side is sorted, and which keys it has of the groups that are whole,"
-            + " is compared") {
+    SORT_TIES("etcd's sort is unstable above twelve keys: ties appear in any order, and a limit may cut anywhere"
+            + " among them. We check that each side is sorted, and compare the keys of complete groups of ties.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
-            return SortTies.level(rpc.request(), pair);
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+            return SortTies.normalize(rpc.request(), pair);
         }
     },
-    STREAM_SORTED_WITHOUT_ORDER(
-            "asked for a stream with a sort target but no order, etcd 3.7 sorts each chunk by itself and"
-                    + " goes on behind the key that came last, so that keys come twice or not at all. We cut in key order;"
-                    + " the generator does not ask") {
+    STREAM_SORTED_WITHOUT_ORDER("For a stream with a sort target but no order, etcd 3.7 sorts each chunk"
+            + " separately and continues after its last key, which duplicates or skips keys."
+            + " MetaStore splits chunks in key order. The generator avoids this request.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;
         }
     },
-    PUT_THAT_KEEPS_WHAT_WAS_DELETED(
-            "a txn that deletes a key and then puts it with ignore_value or ignore_lease ends the"
-                    + " process of etcd 3.7.3, by an index out of range, and again at each restart. The generator does not ask;"
-                    + " FoundBeforeIT asks us alone") {
+    PUT_THAT_KEEPS_WHAT_WAS_DELETED("A txn that deletes a key and then puts it with ignore_value or ignore_lease"
+            + " crashes etcd 3.7.3 with an index out of range, and again at each restart. The"
+            + " generator avoids this request; DifferentialRegressionIT sends it only to"
+            + " MetaStore.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;
         }
     },
-    PERMISSION_FOR_NO_KEYS(
-            "whether a user may ask for a range that ends where it begins or before depends in etcd on the shape that its"
-                    + " tree of permissions happens to have. We ask for its first key; there is nothing in it. The generator"
-                    + " does not ask") {
+    PERMISSION_FOR_NO_KEYS("In etcd, access to an empty range (end <= start) depends on the shape of the"
+            + " permission tree. MetaStore checks the permission for the start key. The generator"
+            + " avoids this request.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;
         }
     },
-    PERMISSIONS_OF_EQUAL_KEYS(
-            "etcd sorts a role's permissions by their first key with a sort that is not stable above twelve, and finds one"
-                    + " to replace only where it is the first of its key. Ours keep the order in which they came. AuthGenerator grants no"
-                    + " more to one role") {
+    PERMISSIONS_OF_EQUAL_KEYS("etcd sorts a role's permissions by start key, unstably above twelve, and replaces a"
+            + " permission only if it is the first with its key. MetaStore keeps ties in insertion"
+            + " order. AuthGenerator grants at most twelve to a role.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;
         }
     },
-    HASH_OF_A_COMPACTION_BEFORE_A_RESTART(
-            "etcd keeps the hashes of its last compactions in memory, and a restart forgets"
-                    + " them. We may compact again while the log is replayed, and then have them again. Where both have one, they"
-                    + " are compared") {
+    HASH_OF_A_COMPACTION_BEFORE_A_RESTART("etcd keeps the hashes of recent compactions in memory and loses them on"
+            + " restart. MetaStore may recompute them during log replay. They are"
+            + " compared if both servers have one.") {
         @Override
-        Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
+        Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
             return pair;
         }
 
         @Override
-        boolean excuses(Rpc rpc, Answer first, Answer second, Knowledge knowledge) {
+        boolean permits(Rpc rpc, RpcResult first, RpcResult second, InferredState state) {
             return rpc.request() instanceof HashKVRequest request
-                    && knowledge.wasCompactedBeforeRestart(request.getRevision())
+                    && state.wasCompactedBeforeRestart(request.getRevision())
                     && compactRevision(first) != compactRevision(second);
         }
 
         /** Returns the compact revision, or the otherwise unused value 0 for an error. */
-        private long compactRevision(Answer answer) {
-            return answer.isOk() ? answer.message(HashKVResponse.class).getCompactRevision() : 0;
+        private long compactRevision(RpcResult result) {
+            return result.isOk() ? result.message(HashKVResponse.class).getCompactRevision() : 0;
         }
     };
 
@@ -174,24 +169,24 @@ enum KnownDifference {
         return reason;
     }
 
-    abstract Pair level(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge);
+    abstract Pair normalize(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state);
 
     /** Whether both responses are correct although they differ. */
-    boolean excuses(Rpc rpc, Answer first, Answer second, Knowledge knowledge) {
+    boolean permits(Rpc rpc, RpcResult first, RpcResult second, InferredState state) {
         return false;
     }
 
-    static boolean anyExcuses(Rpc rpc, Answer first, Answer second, Knowledge knowledge) {
-        return Stream.of(values()).anyMatch(each -> each.excuses(rpc, first, second, knowledge));
+    static boolean anyPermits(Rpc rpc, RpcResult first, RpcResult second, InferredState state) {
+        return Stream.of(values()).anyMatch(each -> each.permits(rpc, first, second, state));
     }
 
     /** Normalizes the responses with every known difference, in order. */
-    static Pair levelAll(Rpc rpc, Pair pair, Identity first, Identity second, Knowledge knowledge) {
-        Pair levelled = pair;
+    static Pair normalizeAll(Rpc rpc, Pair pair, Identity first, Identity second, InferredState state) {
+        Pair normalized = pair;
         for (KnownDifference difference : values()) {
-            levelled = difference.level(rpc, levelled, first, second, knowledge);
+            normalized = difference.normalize(rpc, normalized, first, second, state);
         }
-        return levelled;
+        return normalized;
     }
 
     /** Replaces the server's own IDs with 1 in the header and in the headers of nested responses. */
@@ -274,8 +269,8 @@ enum KnownDifference {
         return masked.build();
     }
 
-    private static Pair levelTimeToLive(LeaseTimeToLiveResponse a, LeaseTimeToLiveResponse b, long blurSeconds) {
-        boolean close = Math.abs(a.getTTL() - b.getTTL()) <= blurSeconds
+    private static Pair normalizeTimeToLive(LeaseTimeToLiveResponse a, LeaseTimeToLiveResponse b, long toleranceSeconds) {
+        boolean close = Math.abs(a.getTTL() - b.getTTL()) <= toleranceSeconds
                 && a.getTTL() >= 0
                 && b.getTTL() >= 0
                 && a.getTTL() <= a.getGrantedTTL()
@@ -297,9 +292,9 @@ enum KnownDifference {
         return response.toBuilder().setToken(form).build();
     }
 
-    private static boolean isOrderedByEnd(LeaseLeasesResponse response, Knowledge knowledge) {
+    private static boolean isOrderedByExpiry(LeaseLeasesResponse response, InferredState state) {
         for (int i = 1; i < response.getLeasesCount(); i++) {
-            if (knowledge.endsBefore(
+            if (state.expiresBefore(
                     response.getLeases(i).getID(), response.getLeases(i - 1).getID())) {
                 return false;
             }

@@ -23,12 +23,12 @@ final class KvGenerator {
         this.keys = keys;
     }
 
-    RangeRequest range(Knowledge knowledge) {
+    RangeRequest range(InferredState state) {
         Keys.Range range = keys.range();
         RangeRequest.Builder request = RangeRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
-                .setRevision(revision(knowledge))
+                .setRevision(revision(state))
                 .setSerializable(random.nextInt(3) == 0)
                 .setKeysOnly(random.nextInt(6) == 0)
                 .setCountOnly(random.nextInt(8) == 0);
@@ -43,14 +43,14 @@ final class KvGenerator {
             request.setSortOrderValue(random.nextInt(6) - 1).setSortTargetValue(random.nextInt(9) - 1);
         }
         if (random.nextInt(6) == 0) {
-            bounds(request, knowledge);
+            bounds(request, state);
         }
         return request.build();
     }
 
     /** Returns a RangeStream request, usually without sorting and filters, which RangeStream does not support. */
-    RangeRequest stream(Knowledge knowledge) {
-        RangeRequest request = range(knowledge);
+    RangeRequest stream(InferredState state) {
+        RangeRequest request = range(state);
         if (random.nextInt(10) == 0) {
             // Avoid a sort target without an order: KnownDifference.STREAM_SORTED_WITHOUT_ORDER.
             return request.getSortOrder() == RangeRequest.SortOrder.NONE
@@ -67,13 +67,13 @@ final class KvGenerator {
                 .build();
     }
 
-    PutRequest put(Knowledge knowledge) {
+    PutRequest put(InferredState state) {
         PutRequest.Builder put = PutRequest.newBuilder()
                 .setKey(keys.key())
                 .setValue(keys.value())
                 .setPrevKv(random.nextInt(3) == 0);
         if (random.nextInt(5) == 0) {
-            put.setLease(lease(knowledge));
+            put.setLease(lease(state));
         }
         if (random.nextInt(15) == 0) {
             put.setIgnoreValue(true);
@@ -99,16 +99,16 @@ final class KvGenerator {
                 .build();
     }
 
-    CompactionRequest compact(Knowledge knowledge) {
+    CompactionRequest compact(InferredState state) {
         long revision =
                 switch (random.nextInt(10)) {
-                    case 0 -> knowledge.revision() + 1 + random.nextInt(3);
-                    case 1 -> knowledge.compacted();
+                    case 0 -> state.revision() + 1 + random.nextInt(3);
+                    case 1 -> state.compacted();
                     case 2 -> random.nextInt(3) - 1;
-                    case 3, 4 -> knowledge.revision();
-                    default -> between(knowledge.compacted() + 1, knowledge.revision());
+                    case 3, 4 -> state.revision();
+                    default -> between(state.compacted() + 1, state.revision());
                 };
-        while (knowledge.mayHoldReplacedKeys(revision)) {
+        while (state.mayHoldReplacedKeys(revision)) {
             revision--;
         }
         return CompactionRequest.newBuilder()
@@ -144,34 +144,34 @@ final class KvGenerator {
         };
     }
 
-    long lease(Knowledge knowledge) {
-        List<Long> leases = knowledge.leases();
+    long lease(InferredState state) {
+        List<Long> leases = state.leases();
         return leases.isEmpty() || random.nextInt(12) == 0 ? UNKNOWN_LEASE : leases.get(random.nextInt(leases.size()));
     }
 
     /** Returns a revision to read: usually current, often historical, sometimes compacted or in the future. */
-    long revision(Knowledge knowledge) {
+    long revision(InferredState state) {
         int choice = random.nextInt(100);
         if (choice < 60) {
             return 0;
         }
         if (choice < 88) {
-            return between(Math.max(1, knowledge.compacted()), knowledge.revision());
+            return between(Math.max(1, state.compacted()), state.revision());
         }
         if (choice < 92) {
-            return Math.max(0, knowledge.compacted() - random.nextInt(3));
+            return Math.max(0, state.compacted() - random.nextInt(3));
         }
         if (choice < 96) {
-            return knowledge.revision() + 1 + random.nextInt(5);
+            return state.revision() + 1 + random.nextInt(5);
         }
         return choice < 98 ? -1 - random.nextInt(5) : Long.MAX_VALUE;
     }
 
-    private void bounds(RangeRequest.Builder request, Knowledge knowledge) {
+    private void bounds(RangeRequest.Builder request, InferredState state) {
         for (int i = 1 + random.nextInt(2); i > 0; i--) {
             long bound = random.nextInt(10) == 0
                     ? -1
-                    : between(Math.max(1, knowledge.revision() - 300), knowledge.revision());
+                    : between(Math.max(1, state.revision() - 300), state.revision());
             switch (random.nextInt(4)) {
                 case 0 -> request.setMinModRevision(bound);
                 case 1 -> request.setMaxModRevision(bound);

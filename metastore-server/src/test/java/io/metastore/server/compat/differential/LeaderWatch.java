@@ -43,24 +43,24 @@ final class LeaderWatch {
     }
 
     /** Returns each side's responses up to the one that names this leader. */
-    List<Answer> receivedUpTo(KeyValue leader, Duration bound) {
+    List<RpcResult> receivedUpTo(KeyValue leader, Duration bound) {
         seen = leader;
         return List.of(receivedUpTo(leader, first, fromFirst, bound), receivedUpTo(leader, second, fromSecond, bound));
     }
 
-    private static Answer receivedUpTo(KeyValue leader, Side side, BlockingQueue<Message> queue, Duration bound) {
+    private static RpcResult receivedUpTo(KeyValue leader, Side side, BlockingQueue<Message> queue, Duration bound) {
         List<Message> received = new ArrayList<>();
         try {
             do {
                 Message next = queue.poll(bound.toSeconds(), TimeUnit.SECONDS);
                 if (next == null) {
-                    throw new Difference("%s does not tell observers of %s".formatted(side.name(), leader));
+                    throw new Difference("%s does not notify observers of %s".formatted(side.name(), leader));
                 }
                 received.add(next);
             } while (!((LeaderResponse) received.get(received.size() - 1))
                     .getKv()
                     .equals(leader));
-            return Answer.of(received, Status.OK);
+            return RpcResult.of(received, Status.OK);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new AssertionError(interrupted);

@@ -43,16 +43,16 @@ final class LockStep {
     private final Side first;
     private final Side second;
     private final Generator generator;
-    private final Knowledge knowledge = new Knowledge();
+    private final InferredState state = new InferredState();
     private final WatchMix mix = new WatchMix();
     private final Episodes episodes;
-    private final Deque<String> lately = new ArrayDeque<>();
+    private final Deque<String> recentSteps = new ArrayDeque<>();
     private final Map<String, Integer> calls = new TreeMap<>();
     private final Map<String, Integer> errors = new TreeMap<>();
     private final Map<Step.Episode, Integer> played = new EnumMap<>(Step.Episode.class);
     private int steps;
     private int tolerated;
-    private List<Answer> latest = List.of();
+    private List<RpcResult> latest = List.of();
 
     LockStep(long seed, Side first, Side second) {
         this.seed = seed;
@@ -62,25 +62,25 @@ final class LockStep {
         this.episodes = new Episodes(this);
     }
 
-    /** @param rarityEvery the number of steps between two of the rare steps that take seconds */
-    void run(int requests, int rarityEvery, int restarts) {
+    /** @param rareStepInterval the number of steps between two of the rare steps that take seconds */
+    void run(int requests, int rareStepInterval, int restarts) {
         int restartEvery = restarts == 0 ? Integer.MAX_VALUE : Math.max(1, requests / (restarts + 1));
         reporting(() -> {
             while (steps < requests) {
                 boolean restart = steps > 0 && steps % restartEvery == 0;
-                boolean rarity = steps % rarityEvery == rarityEvery - 1 && !knowledge.alarmed();
+                boolean rareStep = steps % rareStepInterval == rareStepInterval - 1 && !state.alarmed();
                 take(
                         restart
                                 ? new Step.Play(Step.Episode.RESTART)
-                                : rarity ? generator.rarity() : generator.next(knowledge, mix));
-                if (steps % BARRIER_EVERY == 0 && !knowledge.alarmed()) {
+                                : rareStep ? generator.rareStep() : generator.next(state, mix));
+                if (steps % BARRIER_EVERY == 0 && !state.alarmed()) {
                     mix.barrier(fence());
                 }
                 if (steps % PROGRESS_EVERY == 0) {
-                    System.out.printf("step %d of %d, revision %d%n", steps, requests, knowledge.revision());
+                    System.out.printf("step %d of %d, revision %d%n", steps, requests, state.revision());
                 }
             }
-            if (knowledge.alarmed()) {
+            if (state.alarmed()) {
                 episodes.play(Step.Episode.DISARM);
             }
             mix.barrier(fence());
@@ -102,7 +102,7 @@ final class LockStep {
         try {
             all.run();
             if (tolerated > 0) {
-                throw new Difference("%d different answers, printed above".formatted(tolerated));
+                throw new Difference("%d different responses, printed above".formatted(tolerated));
             }
         } catch (Difference difference) {
             throw new Difference(report(difference.getMessage()));
@@ -118,14 +118,14 @@ final class LockStep {
     }
 
     /** Returns both sides' unmodified responses to the last call. */
-    List<Answer> latest() {
+    List<RpcResult> latest() {
         return latest;
     }
 
     /** Summarizes the calls and errors, to show what the run covered. */
     String summary() {
         return "steps %d, revision %d, compactions %d%ncalls %s%nerrors %s%nepisodes %s"
-                .formatted(steps, knowledge.revision(), knowledge.compactions().size(), calls, errors, played);
+                .formatted(steps, state.revision(), state.compactions().size(), calls, errors, played);
     }
 
     /** Returns the number of requests with matching responses, by full method name. */
@@ -133,8 +133,8 @@ final class LockStep {
         return calls;
     }
 
-    Knowledge knowledge() {
-        return knowledge;
+    InferredState state() {
+        return state;
     }
 
     WatchMix mix() {
@@ -150,21 +150,21 @@ final class LockStep {
     }
 
     /** Calls both sides concurrently, compares the responses and returns the first side's. */
-    Answer call(Rpc rpc) {
+    RpcResult call(Rpc rpc) {
         return call(rpc, UnaryOperator.identity(), UnaryOperator.identity());
     }
 
     /** Calls both sides with a per-side change to the request, such as a token. */
-    Answer call(Rpc rpc, UnaryOperator<Rpc> forFirst, UnaryOperator<Rpc> forSecond) {
+    RpcResult call(Rpc rpc, UnaryOperator<Rpc> forFirst, UnaryOperator<Rpc> forSecond) {
         remember(rpc.toString());
         calls.merge(rpc.method().getFullMethodName(), 1, Integer::sum);
-        CompletableFuture<Answer> onFirst = forFirst.apply(rpc).on(first.channel());
-        CompletableFuture<Answer> onSecond = forSecond.apply(rpc).on(second.channel());
-        Answer a = onFirst.join();
-        Answer b = onSecond.join();
+        CompletableFuture<RpcResult> onFirst = forFirst.apply(rpc).on(first.channel());
+        CompletableFuture<RpcResult> onSecond = forSecond.apply(rpc).on(second.channel());
+        RpcResult a = onFirst.join();
+        RpcResult b = onSecond.join();
         latest = List.of(a, b);
         compare(rpc, a, b);
-        knowledge.learn(rpc, a);
+        state.learn(rpc, a);
         if (!a.isOk()) {
             errors.merge(a.code() + " " + a.text(), 1, Integer::sum);
         }
@@ -172,7 +172,7 @@ final class LockStep {
     }
 
     /** Compares the responses of a call that had blocked, and fails if they differ. */
-    void compareAnswers(Rpc rpc, Answer a, Answer b) {
+    void compareResults(Rpc rpc, RpcResult a, RpcResult b) {
         remember("answered " + rpc);
         calls.merge(rpc.method().getFullMethodName(), 1, Integer::sum);
         compare(rpc, a, b);
@@ -187,20 +187,20 @@ final class LockStep {
                     .setValue(Keys.utf8(Integer.toString(steps)))
                     .build();
             // The put is rejected during an alarm, but then there are no new revisions either.
-            done = !call(Rpc.of(KVGrpc.getPutMethod(), put)).isOk() || knowledge.revision() >= mix.latestStart();
+            done = !call(Rpc.of(KVGrpc.getPutMethod(), put)).isOk() || state.revision() >= mix.latestStart();
         } while (!done);
-        return knowledge.revision();
+        return state.revision();
     }
 
     /** Returns the most recent steps, for callers that run their own steps and report failures. */
-    String lately() {
-        return lately.stream().map(step -> "  " + step).collect(Collectors.joining("\n"));
+    String recentSteps() {
+        return recentSteps.stream().map(step -> "  " + step).collect(Collectors.joining("\n"));
     }
 
     void remember(String step) {
-        lately.add(steps + " " + step);
-        if (lately.size() > REMEMBERED_STEPS) {
-            lately.remove();
+        recentSteps.add(steps + " " + step);
+        if (recentSteps.size() > REMEMBERED_STEPS) {
+            recentSteps.remove();
         }
     }
 
@@ -235,7 +235,7 @@ final class LockStep {
         if (step instanceof Step.OpenStream open) {
             mix.streams().add(new StreamPair(first, second, open.hasLeader()));
         } else if (step instanceof Step.CreateWatch create) {
-            mix.streams().get(create.stream()).create(create.request(), knowledge.compacted(), this::fence);
+            mix.streams().get(create.stream()).create(create.request(), state.compacted(), this::fence);
         } else if (step instanceof Step.CancelWatch cancel) {
             mix.streams().get(cancel.stream()).cancel(cancel.watchId(), this::fence);
         } else if (step instanceof Step.EmptyWatchRequest empty) {
@@ -254,8 +254,8 @@ final class LockStep {
      */
     private void compact(Rpc rpc) {
         mix.barrier(fence());
-        long previous = knowledge.compacted();
-        if (call(rpc).isOk() && knowledge.compacted() > 0) {
+        long previous = state.compacted();
+        if (call(rpc).isOk() && state.compacted() > 0) {
             awaitErased(first, previous);
             awaitErased(second, previous);
         }
@@ -263,11 +263,11 @@ final class LockStep {
 
     private void awaitErased(Side side, long previous) {
         HashKVRequest request =
-                HashKVRequest.newBuilder().setRevision(knowledge.compacted()).build();
+                HashKVRequest.newBuilder().setRevision(state.compacted()).build();
         Rpc rpc = Rpc.of(MaintenanceGrpc.getHashKVMethod(), request);
         Eventually.await(
                 COMPACTION_BOUND,
-                () -> "%s finishes its compaction to %d".formatted(side.name(), knowledge.compacted()),
+                () -> "%s finishes its compaction to %d".formatted(side.name(), state.compacted()),
                 () -> rpc.on(side.channel())
                                 .join()
                                 .message(HashKVResponse.class)
@@ -283,24 +283,24 @@ final class LockStep {
         }
     }
 
-    private void compare(Rpc rpc, Answer a, Answer b) {
+    private void compare(Rpc rpc, RpcResult a, RpcResult b) {
         if (a.code() == Status.Code.DEADLINE_EXCEEDED || a.code() == Status.Code.UNAVAILABLE) {
             throw new Difference("%s fails: %s%n%s".formatted(first.name(), a, first.logTail()));
         }
-        List<Message> levelledA = new ArrayList<>();
-        List<Message> levelledB = new ArrayList<>();
+        List<Message> normalizedA = new ArrayList<>();
+        List<Message> normalizedB = new ArrayList<>();
         if (a.messages().size() == b.messages().size()) {
             for (int i = 0; i < a.messages().size(); i++) {
                 var pair = new KnownDifference.Pair(
                         a.messages().get(i), b.messages().get(i));
-                var levelled = KnownDifference.levelAll(rpc, pair, first.identity(), second.identity(), knowledge);
-                levelledA.add(levelled.first());
-                levelledB.add(levelled.second());
+                var normalized = KnownDifference.normalizeAll(rpc, pair, first.identity(), second.identity(), state);
+                normalizedA.add(normalized.first());
+                normalizedB.add(normalized.second());
             }
         }
         boolean equal = a.messages().size() == b.messages().size()
-                && a.withMessages(levelledA).equals(b.withMessages(levelledB));
-        if (!equal && !KnownDifference.anyExcuses(rpc, a, b, knowledge)) {
+                && a.withMessages(normalizedA).equals(b.withMessages(normalizedB));
+        if (!equal && !KnownDifference.anyPermits(rpc, a, b, state)) {
             found("answers to %s%n  %s: %s%n  %s: %s".formatted(rpc, first.name(), a, second.name(), b));
         }
     }
@@ -318,7 +318,7 @@ final class LockStep {
                 run again with -Dseed=%d and the same -Ddifferential.requests; the steps before, newest last:
                 %s
                 %s logged last:
-                %s""".formatted(seed, steps, found, seed, lately(), second.name(), second.logTail());
+                %s""".formatted(seed, steps, found, seed, recentSteps(), second.name(), second.logTail());
     }
 
     private static RangeRequest everything() {

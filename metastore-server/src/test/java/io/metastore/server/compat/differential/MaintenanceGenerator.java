@@ -31,9 +31,9 @@ final class MaintenanceGenerator {
         this.kv = kv;
     }
 
-    Rpc next(Knowledge knowledge) {
+    Rpc next(InferredState state) {
         return switch (random.nextInt(14)) {
-            case 0, 1, 2, 3, 4 -> Rpc.of(MaintenanceGrpc.getHashKVMethod(), hashKv(knowledge));
+            case 0, 1, 2, 3, 4 -> Rpc.of(MaintenanceGrpc.getHashKVMethod(), hashKv(state));
             case 5 -> Rpc.of(MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
             case 6, 7 -> Rpc.of(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
             case 8 ->
@@ -55,11 +55,11 @@ final class MaintenanceGenerator {
         };
     }
 
-    private HashKVRequest hashKv(Knowledge knowledge) {
-        var compactions = knowledge.compactions();
+    private HashKVRequest hashKv(InferredState state) {
+        var compactions = state.compactions();
         long revision = !compactions.isEmpty() && random.nextInt(4) == 0
                 ? compactions.get(compactions.size() - 1 - random.nextInt(Math.min(12, compactions.size())))
-                : kv.revision(knowledge);
+                : kv.revision(state);
         return HashKVRequest.newBuilder().setRevision(revision).build();
     }
 
@@ -73,7 +73,7 @@ final class MaintenanceGenerator {
 
     /** Returns a membership request that leaves the cluster unchanged. */
     private Rpc member() {
-        long nobody = 1 + random.nextInt(9);
+        long unknownMemberId = 1 + random.nextInt(9);
         return switch (random.nextInt(5)) {
             case 0 ->
                 Rpc.of(
@@ -82,22 +82,22 @@ final class MaintenanceGenerator {
             case 1 ->
                 Rpc.of(
                         ClusterGrpc.getMemberRemoveMethod(),
-                        MemberRemoveRequest.newBuilder().setID(nobody).build());
+                        MemberRemoveRequest.newBuilder().setID(unknownMemberId).build());
             case 2 ->
                 Rpc.of(
                         ClusterGrpc.getMemberPromoteMethod(),
-                        MemberPromoteRequest.newBuilder().setID(nobody).build());
+                        MemberPromoteRequest.newBuilder().setID(unknownMemberId).build());
             case 3 ->
                 Rpc.of(
                         ClusterGrpc.getMemberUpdateMethod(),
                         MemberUpdateRequest.newBuilder()
-                                .setID(nobody)
+                                .setID(unknownMemberId)
                                 .addPeerURLs("http://127.0.0.1:1")
                                 .build());
             default ->
                 Rpc.of(
                         MaintenanceGrpc.getMoveLeaderMethod(),
-                        MoveLeaderRequest.newBuilder().setTargetID(nobody).build());
+                        MoveLeaderRequest.newBuilder().setTargetID(unknownMemberId).build());
         };
     }
 

@@ -52,7 +52,7 @@ final class QueueGenerator {
     void step() {
         int choice = random.nextInt(1_000);
         if (choice == 0) {
-            leaseRunsOut();
+            expireLease();
         } else if (choice < 5) {
             lockWithoutLease();
         } else {
@@ -89,12 +89,12 @@ final class QueueGenerator {
                     .build();
             run.call(Rpc.of(KVGrpc.getPutMethod(), put));
         } else if (queues.waiting() > 0) {
-            queues.giveUp(random.nextInt(queues.waiting()));
+            queues.cancelWaiter(random.nextInt(queues.waiting()));
         }
     }
 
     /** When a caller's lease expires, it leaves the queue and the next waiter proceeds. */
-    private void leaseRunsOut() {
+    private void expireLease() {
         String name = name();
         long lease = anyLease();
         long granted = System.nanoTime();
@@ -127,7 +127,7 @@ final class QueueGenerator {
                     .getGrantedTTL();
             if (seconds != SERVERS_LEASE_SECONDS) {
                 throw new Difference(
-                        "%s grants a lease of %d s to who locks without one".formatted(side.name(), seconds));
+                        "%s grants a lease of %d s for a lock request without a lease".formatted(side.name(), seconds));
             }
             Episodes.on(side, Rpc.of(LeaseGrpc.getLeaseRevokeMethod(), revocation(lease)));
         }

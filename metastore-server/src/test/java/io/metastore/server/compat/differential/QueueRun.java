@@ -39,8 +39,8 @@ final class QueueRun {
             String name,
             ByteString key,
             Context.CancellableContext caller,
-            CompletableFuture<Answer> first,
-            CompletableFuture<Answer> second) {}
+            CompletableFuture<RpcResult> first,
+            CompletableFuture<RpcResult> second) {}
 
     QueueRun(LockStep run) {
         this.run = run;
@@ -80,8 +80,8 @@ final class QueueRun {
         }
         run.remember("begin " + rpc);
         Context.CancellableContext caller = Context.ROOT.withCancellation();
-        CompletableFuture<Answer> first = begin(caller, rpc, run.first());
-        CompletableFuture<Answer> second = begin(caller, rpc, run.second());
+        CompletableFuture<RpcResult> first = begin(caller, rpc, run.first());
+        CompletableFuture<RpcResult> second = begin(caller, rpc, run.second());
         ByteString value = rpc.request() instanceof CampaignRequest campaign
                 ? campaign.getValue()
                 : own.map(KeyValue::getValue).orElse(ByteString.EMPTY);
@@ -93,7 +93,7 @@ final class QueueRun {
         waiting.add(new Waiting(rpc, name, key, caller, first, second));
     }
 
-    private static CompletableFuture<Answer> begin(Context caller, Rpc rpc, Side side) {
+    private static CompletableFuture<RpcResult> begin(Context caller, Rpc rpc, Side side) {
         Context before = caller.attach();
         try {
             return rpc.on(side.channel());
@@ -103,7 +103,7 @@ final class QueueRun {
     }
 
     /** Cancels a waiter. It must have its own key, because only that key's deletion shows that the cancel completed. */
-    void giveUp(int index) {
+    void cancelWaiter(int index) {
         Waiting one = waiting.get(index);
         boolean sharesItsKey =
                 waiting.stream().anyMatch(other -> other != one && other.key().equals(one.key()));
@@ -125,7 +125,7 @@ final class QueueRun {
             Waiting one = each.next();
             // If the waiter's key was deleted or reused, it still waits for its original predecessors.
             if (one.first().isDone() || one.second().isDone() || isNext(one)) {
-                run.compareAnswers(
+                run.compareResults(
                         one.rpc(),
                         one.first()
                                 .orTimeout(BOUND.toSeconds(), TimeUnit.SECONDS)
@@ -152,8 +152,8 @@ final class QueueRun {
     private void seesLeader(LeaderWatch observer, KeyValue leader) {
         LeaderRequest request =
                 LeaderRequest.newBuilder().setName(Keys.utf8(observer.name())).build();
-        List<Answer> received = observer.receivedUpTo(leader, BOUND);
-        run.compareAnswers(Rpc.of(ElectionGrpc.getObserveMethod(), request), received.get(0), received.get(1));
+        List<RpcResult> received = observer.receivedUpTo(leader, BOUND);
+        run.compareResults(Rpc.of(ElectionGrpc.getObserveMethod(), request), received.get(0), received.get(1));
     }
 
     private static Optional<KeyValue> in(List<KeyValue> queue, ByteString key) {

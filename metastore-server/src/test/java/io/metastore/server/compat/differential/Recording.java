@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records one watch on one side. During catch-up, the batching of events depends on timing, so they are stored as a
  * flat list. Invariants are checked as responses arrive, and the first violation is kept. Guarded by its {@link
- * WatchTape}.
+ * WatchRecorder}.
  */
 final class Recording {
 
@@ -24,7 +24,7 @@ final class Recording {
     private int progressCount;
     private boolean insideFragments;
     private boolean settled;
-    private @Nullable String breach;
+    private @Nullable String violation;
 
     Recording(WatchCreateRequest request, WatchResponse created) {
         this.request = request;
@@ -59,8 +59,8 @@ final class Recording {
     }
 
     @Nullable
-    String breach() {
-        return breach;
+    String violation() {
+        return violation;
     }
 
     /** Marks the watch as synced: each later response has the events of one revision, which its header reports. */
@@ -84,12 +84,12 @@ final class Recording {
         check(cancels.isEmpty(), "no progress after a cancel", response);
         check(revision >= request.getStartRevision(), "no progress below the start revision", response);
         check(revision >= lastRevision, "no progress below what was sent", response);
-        check(revision >= progressRevision, "progress does not fall", response);
+        check(revision >= progressRevision, "the progress revision never decreases", response);
         progressRevision = revision;
     }
 
     void periodicProgress(WatchResponse response) {
-        check(request.getProgressNotify(), "progress was not asked for", response);
+        check(request.getProgressNotify(), "no progress notification unless requested", response);
         progressCount++;
         progress(response);
     }
@@ -103,14 +103,14 @@ final class Recording {
         check(first > progressRevision, "no event at or below a progress revision", response);
         check(
                 first > lastRevision || (insideFragments && first == lastRevision),
-                "a revision comes once, whole",
+                "each revision is delivered once and completely",
                 response);
         check(isAscending(arrived), "events come in revision order", response);
         check(response.getHeader().getRevision() >= last, "the header is not below the events", response);
-        check(!response.getFragment() || request.getFragment(), "fragments were not asked for", response);
+        check(!response.getFragment() || request.getFragment(), "no fragments unless requested", response);
         if (settled) {
             check(first == last, "a live response holds one revision", response);
-            check(response.getHeader().getRevision() == last, "a live response bears its revision", response);
+            check(response.getHeader().getRevision() == last, "a live response's header has the revision of its events", response);
         }
         lastRevision = last;
         insideFragments = response.getFragment();
@@ -133,8 +133,8 @@ final class Recording {
     }
 
     private void check(boolean holds, String rule, WatchResponse response) {
-        if (!holds && breach == null) {
-            breach = "\"%s\" is broken by %s, of the watch %s".formatted(rule, brief(response), brief(request));
+        if (!holds && violation == null) {
+            violation = "\"%s\" is violated by %s on watch %s".formatted(rule, brief(response), brief(request));
         }
     }
 

@@ -42,8 +42,8 @@ record Rpc(MethodDescriptor<Message, Message> method, List<Message> requests, Ma
     }
 
     /** Makes the call, without any retry. Completes when the server has closed it, never exceptionally. */
-    CompletableFuture<Answer> on(Channel channel) {
-        CompletableFuture<Answer> answer = new CompletableFuture<>();
+    CompletableFuture<RpcResult> on(Channel channel) {
+        CompletableFuture<RpcResult> result = new CompletableFuture<>();
         CallOptions options = CallOptions.DEFAULT
                 .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
                 .withWaitForReady();
@@ -61,7 +61,7 @@ record Rpc(MethodDescriptor<Message, Message> method, List<Message> requests, Ma
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        answer.complete(Answer.of(messages, status));
+                        result.complete(RpcResult.of(messages, status));
                     }
                 },
                 headers);
@@ -72,7 +72,7 @@ record Rpc(MethodDescriptor<Message, Message> method, List<Message> requests, Ma
         } catch (IllegalStateException closedMeanwhile) {
             // The server responded before reading all requests. onClose reports the result.
         }
-        return answer;
+        return result;
     }
 
     @Override

@@ -51,9 +51,9 @@ final class Side implements AutoCloseable {
     }
 
     /** Kills or gracefully stops the process, and restarts it on the same data. */
-    void restart(boolean byForce) {
+    void restart(boolean forcibly) {
         channel.shutdownNow();
-        if (byForce) {
+        if (forcibly) {
             member.kill();
         } else {
             member.stop();

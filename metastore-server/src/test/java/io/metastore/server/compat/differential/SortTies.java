@@ -29,35 +29,35 @@ final class SortTies {
 
     private SortTies() {}
 
-    static Pair level(Message request, Pair pair) {
+    static Pair normalize(Message request, Pair pair) {
         if (request instanceof RangeRequest range
                 && pair.first() instanceof RangeResponse a
                 && pair.second() instanceof RangeResponse b) {
-            return new Pair(level(range, a), level(range, b));
+            return new Pair(normalize(range, a), normalize(range, b));
         }
         if (request instanceof TxnRequest txn
                 && pair.first() instanceof TxnResponse a
                 && pair.second() instanceof TxnResponse b) {
-            return new Pair(level(txn, a), level(txn, b));
+            return new Pair(normalize(txn, a), normalize(txn, b));
         }
         return pair;
     }
 
-    private static TxnResponse level(TxnRequest txn, TxnResponse response) {
+    private static TxnResponse normalize(TxnRequest txn, TxnResponse response) {
         List<RequestOp> ops = response.getSucceeded() ? txn.getSuccessList() : txn.getFailureList();
-        TxnResponse.Builder levelled = response.toBuilder();
+        TxnResponse.Builder normalized = response.toBuilder();
         for (int i = 0; i < Math.min(ops.size(), response.getResponsesCount()); i++) {
-            var op = levelled.getResponsesBuilder(i);
+            var op = normalized.getResponsesBuilder(i);
             if (ops.get(i).hasRequestRange() && op.hasResponseRange()) {
-                op.setResponseRange(level(ops.get(i).getRequestRange(), op.getResponseRange()));
+                op.setResponseRange(normalize(ops.get(i).getRequestRange(), op.getResponseRange()));
             } else if (ops.get(i).hasRequestTxn() && op.hasResponseTxn()) {
-                op.setResponseTxn(level(ops.get(i).getRequestTxn(), op.getResponseTxn()));
+                op.setResponseTxn(normalize(ops.get(i).getRequestTxn(), op.getResponseTxn()));
             }
         }
-        return levelled.build();
+        return normalized.build();
     }
 
-    private static RangeResponse level(RangeRequest range, RangeResponse response) {
+    private static RangeResponse normalize(RangeRequest range, RangeResponse response) {
         if (range.getSortTarget() == SortTarget.KEY || response.getCount() <= STABLE_UP_TO) {
             return response;
         }
@@ -66,7 +66,7 @@ final class SortTies {
         if (!valuesAreBlank && !isSorted(range, kvs)) {
             return response;
         }
-        List<KeyValue> levelled = new ArrayList<>();
+        List<KeyValue> normalized = new ArrayList<>();
         int from = 0;
         while (from < kvs.size()) {
             int to = from + 1;
@@ -74,18 +74,18 @@ final class SortTies {
                 to++;
             }
             boolean cut = to == kvs.size() && response.getMore();
-            group(range, kvs.subList(from, to), cut, levelled);
+            group(range, kvs.subList(from, to), cut, normalized);
             from = to;
         }
-        return response.toBuilder().clearKvs().addAllKvs(levelled).build();
+        return response.toBuilder().clearKvs().addAllKvs(normalized).build();
     }
 
-    private static void group(RangeRequest range, List<KeyValue> group, boolean cut, List<KeyValue> levelled) {
+    private static void group(RangeRequest range, List<KeyValue> group, boolean cut, List<KeyValue> normalized) {
         if (!cut) {
-            group.stream().sorted(Comparator.comparing(KeyValue::getKey, BYTES)).forEach(levelled::add);
+            group.stream().sorted(Comparator.comparing(KeyValue::getKey, BYTES)).forEach(normalized::add);
             return;
         }
-        group.forEach(kv -> levelled.add(onlySortValue(range.getSortTarget(), kv)));
+        group.forEach(kv -> normalized.add(onlySortValue(range.getSortTarget(), kv)));
     }
 
     private static KeyValue onlySortValue(SortTarget target, KeyValue kv) {

@@ -23,14 +23,14 @@ final class StreamPair {
     private static final Duration BOUND = Duration.ofSeconds(20);
     private static final Duration PROGRESS_RETRY = Duration.ofMillis(50);
     /** The timeout for both servers to deliver the same events on a stream without progress notifications. */
-    private static final Duration EQUAL_BOUND = Duration.ofSeconds(10);
+    private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration CATCH_UP_PAUSE = Duration.ofMillis(250);
 
     private final Side firstSide;
     private final Side secondSide;
-    private final WatchTape first;
-    private final WatchTape second;
+    private final WatchRecorder first;
+    private final WatchRecorder second;
     /** The watch IDs that the server considers in use until the client cancels them. */
     private final Set<Long> ids = new TreeSet<>();
     /** Start revisions that may not be reached yet. */
@@ -42,8 +42,8 @@ final class StreamPair {
     StreamPair(Side firstSide, Side secondSide, boolean hasLeader) {
         this.firstSide = firstSide;
         this.secondSide = secondSide;
-        this.first = WatchTape.open(firstSide, hasLeader);
-        this.second = WatchTape.open(secondSide, hasLeader);
+        this.first = WatchRecorder.open(firstSide, hasLeader);
+        this.second = WatchRecorder.open(secondSide, hasLeader);
     }
 
     int live() {
@@ -69,13 +69,13 @@ final class StreamPair {
     }
 
     void create(WatchCreateRequest request, long compacted, LongSupplier fence) {
-        int before = first.createAnswers().size();
+        int before = first.createResponses().size();
         first.create(request);
         second.create(request);
-        both("answer to " + request, tape -> tape.createAnswers().size() > before);
-        WatchResponse a = masked(first.createAnswers().get(before), firstSide);
-        WatchResponse b = masked(second.createAnswers().get(before), secondSide);
-        compare("answer to create " + request, a, b);
+        both("answer to " + request, recorder -> recorder.createResponses().size() > before);
+        WatchResponse a = masked(first.createResponses().get(before), firstSide);
+        WatchResponse b = masked(second.createResponses().get(before), secondSide);
+        compare("response to create " + request, a, b);
         if (a.getCanceled()) {
             return;
         }
@@ -84,7 +84,7 @@ final class StreamPair {
         live++;
         if (request.getStartRevision() != 0 && request.getStartRevision() < compacted) {
             int newest = reduce(first, List::size) - 1;
-            both("cancel of a watch below the compact revision", tape -> cancels(tape, newest) == 1);
+            both("cancel of a watch below the compact revision", recorder -> cancels(recorder, newest) == 1);
             live--;
             starts.remove(a.getWatchId());
             compareCancels(newest);
@@ -108,7 +108,7 @@ final class StreamPair {
         int before = reduce(first, recordings -> recordings.get(index).cancels().size());
         first.cancel(watchId);
         second.cancel(watchId);
-        both("answer to cancel of watch " + watchId, tape -> cancels(tape, index) > before);
+        both("response to cancel of watch " + watchId, recorder -> cancels(recorder, index) > before);
         compareCancels(index);
     }
 
@@ -169,10 +169,10 @@ final class StreamPair {
         check();
     }
 
-    private void awaitPeriodicProgress(WatchTape tape, Side side, List<Integer> before, long revision) {
-        boolean all = tape.await(BOUND, () -> {
+    private void awaitPeriodicProgress(WatchRecorder recorder, Side side, List<Integer> before, long revision) {
+        boolean all = recorder.await(BOUND, () -> {
             for (int i = 0; i < before.size(); i++) {
-                Recording recording = tape.recordings().get(i);
+                Recording recording = recorder.recordings().get(i);
                 if (expectsProgress(recording, revision)
                         && (recording.progressCount() == before.get(i) || recording.progressRevision() != revision)) {
                     return false;
@@ -192,22 +192,22 @@ final class StreamPair {
                 && recording.request().getStartRevision() <= revision;
     }
 
-    private static List<Integer> progressCounts(WatchTape tape) {
+    private static List<Integer> progressCounts(WatchRecorder recorder) {
         return reduce(
-                tape,
+                recorder,
                 recordings -> recordings.stream().map(Recording::progressCount).toList());
     }
 
-    private void awaitProgress(WatchTape tape, Side side, long revision) {
+    private void awaitProgress(WatchRecorder recorder, Side side, long revision) {
         long deadline = System.nanoTime() + BOUND.toNanos();
-        while (tape.streamProgressRevision() < revision) {
-            check(tape, side);
+        while (recorder.streamProgressRevision() < revision) {
+            check(recorder, side);
             if (System.nanoTime() - deadline > 0) {
                 throw new Difference("%s answers no progress request of a stream with %d watches at revision %d, had %d"
-                        .formatted(side.name(), live, revision, tape.streamProgressRevision()));
+                        .formatted(side.name(), live, revision, recorder.streamProgressRevision()));
             }
-            tape.askProgress(); // the server drops the request while a watch is catching up
-            tape.await(PROGRESS_RETRY, () -> tape.streamProgressRevision() >= revision);
+            recorder.requestProgress(); // the server drops the request while a watch is catching up
+            recorder.await(PROGRESS_RETRY, () -> recorder.streamProgressRevision() >= revision);
         }
     }
 
@@ -215,7 +215,7 @@ final class StreamPair {
      * Without progress responses, waits until both sides are equal and idle for longer than the watch sync interval.
      */
     private void awaitEqual() {
-        long deadline = System.nanoTime() + EQUAL_BOUND.toNanos();
+        long deadline = System.nanoTime() + CONVERGENCE_TIMEOUT.toNanos();
         List<Integer> before = null;
         List<Integer> now = eventCounts(first);
         while ((!now.equals(before) || !now.equals(eventCounts(second))) && System.nanoTime() - deadline < 0) {
@@ -225,8 +225,8 @@ final class StreamPair {
         }
     }
 
-    private static List<Integer> eventCounts(WatchTape tape) {
-        return reduce(tape, recordings -> recordings.stream()
+    private static List<Integer> eventCounts(WatchRecorder recorder) {
+        return reduce(recorder, recordings -> recordings.stream()
                 .map(each -> each.events().size())
                 .toList());
     }
@@ -270,14 +270,14 @@ final class StreamPair {
         compare("cancels of watch number " + index, a, b);
     }
 
-    private static List<WatchResponse> cancelsOf(WatchTape tape, Side side, int index) {
-        return reduce(tape, recordings -> recordings.get(index).cancels().stream()
+    private static List<WatchResponse> cancelsOf(WatchRecorder recorder, Side side, int index) {
+        return reduce(recorder, recordings -> recordings.get(index).cancels().stream()
                 .map(each -> masked(each, side))
                 .toList());
     }
 
-    private static List<List<Event>> takeEvents(WatchTape tape) {
-        return reduce(tape, recordings -> {
+    private static List<List<Event>> takeEvents(WatchRecorder recorder) {
+        return reduce(recorder, recordings -> {
             List<List<Event>> taken = new ArrayList<>();
             for (Recording recording : recordings) {
                 taken.add(List.copyOf(recording.events()));
@@ -287,8 +287,8 @@ final class StreamPair {
         });
     }
 
-    private void settle(WatchTape tape) {
-        reduce(tape, recordings -> {
+    private void settle(WatchRecorder recorder) {
+        reduce(recorder, recordings -> {
             recordings.forEach(Recording::settle);
             return null;
         });
@@ -305,32 +305,32 @@ final class StreamPair {
         });
     }
 
-    private static int cancels(WatchTape tape, int index) {
+    private static int cancels(WatchRecorder recorder, int index) {
         return reduce(
-                tape,
+                recorder,
                 recordings -> index < recordings.size()
                         ? recordings.get(index).cancels().size()
                         : 0);
     }
 
-    private void both(String what, Function<WatchTape, Boolean> condition) {
+    private void both(String what, Function<WatchRecorder, Boolean> condition) {
         await(first, firstSide, what, condition);
         await(second, secondSide, what, condition);
     }
 
-    private static void await(WatchTape tape, Side side, String what, Function<WatchTape, Boolean> condition) {
-        if (!tape.await(BOUND, () -> condition.apply(tape) || tape.end() != null) || tape.end() != null) {
-            throw new Difference("%s gives no %s; its stream %s"
-                    .formatted(side.name(), what, tape.end() == null ? "is open" : "ended with " + tape.end()));
+    private static void await(WatchRecorder recorder, Side side, String what, Function<WatchRecorder, Boolean> condition) {
+        if (!recorder.await(BOUND, () -> condition.apply(recorder) || recorder.end() != null) || recorder.end() != null) {
+            throw new Difference("%s sent no %s; its stream %s"
+                    .formatted(side.name(), what, recorder.end() == null ? "is open" : "ended with " + recorder.end()));
         }
     }
 
-    private static void check(WatchTape tape, Side side) {
-        if (tape.breach() != null) {
-            throw new Difference("%s: %s".formatted(side.name(), tape.breach()));
+    private static void check(WatchRecorder recorder, Side side) {
+        if (recorder.violation() != null) {
+            throw new Difference("%s: %s".formatted(side.name(), recorder.violation()));
         }
-        if (tape.end() != null) {
-            throw new Difference("%s ended a watch stream: %s".formatted(side.name(), tape.end()));
+        if (recorder.end() != null) {
+            throw new Difference("%s closed a watch stream: %s".formatted(side.name(), recorder.end()));
         }
     }
 
@@ -349,9 +349,9 @@ final class StreamPair {
         return (WatchResponse) KnownDifference.maskHeaders(response, side.identity());
     }
 
-    private static <T> T reduce(WatchTape tape, Function<List<Recording>, T> question) {
-        synchronized (tape) {
-            return question.apply(tape.recordings());
+    private static <T> T reduce(WatchRecorder recorder, Function<List<Recording>, T> query) {
+        synchronized (recorder) {
+            return query.apply(recorder.recordings());
         }
     }
 }

@@ -27,23 +27,23 @@ final class TxnGenerator {
         this.kv = kv;
     }
 
-    TxnRequest next(Knowledge knowledge) {
-        TxnRequest txn = any(knowledge);
+    TxnRequest next(InferredState state) {
+        TxnRequest txn = any(state);
         return deletes(txn) ? withoutIgnore(txn) : txn;
     }
 
-    private TxnRequest any(Knowledge knowledge) {
+    private TxnRequest any(InferredState state) {
         int choice = random.nextInt(100);
         if (choice < 2) {
-            return sized(knowledge);
+            return sized(state);
         }
         if (choice < 4) {
-            return chain(knowledge, 1 + random.nextInt(MAX_DEPTH));
+            return chain(state, 1 + random.nextInt(MAX_DEPTH));
         }
         if (choice < 16) {
             return duplicates();
         }
-        return random(knowledge, 0);
+        return random(state, 0);
     }
 
     private static boolean deletes(TxnRequest txn) {
@@ -82,44 +82,44 @@ final class TxnGenerator {
         return txn.build();
     }
 
-    private TxnRequest random(Knowledge knowledge, int depth) {
+    private TxnRequest random(InferredState state, int depth) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = random.nextInt(3); i > 0; i--) {
-            txn.addCompare(compare(knowledge));
+            txn.addCompare(compare(state));
         }
         boolean readOnly = random.nextInt(6) == 0;
-        branch(knowledge, depth, readOnly).forEach(txn::addSuccess);
-        branch(knowledge, depth, readOnly).forEach(txn::addFailure);
+        branch(state, depth, readOnly).forEach(txn::addSuccess);
+        branch(state, depth, readOnly).forEach(txn::addFailure);
         return txn.build();
     }
 
-    private List<RequestOp> branch(Knowledge knowledge, int depth, boolean readOnly) {
+    private List<RequestOp> branch(InferredState state, int depth, boolean readOnly) {
         List<RequestOp> ops = new ArrayList<>();
         for (int i = random.nextInt(5); i > 0; i--) {
-            ops.add(op(knowledge, depth, readOnly));
+            ops.add(op(state, depth, readOnly));
         }
         return ops;
     }
 
-    private RequestOp op(Knowledge knowledge, int depth, boolean readOnly) {
+    private RequestOp op(InferredState state, int depth, boolean readOnly) {
         RequestOp.Builder op = RequestOp.newBuilder();
         int choice = readOnly ? 0 : random.nextInt(100);
         if (choice < 30) {
-            return op.setRequestRange(kv.range(knowledge)).build();
+            return op.setRequestRange(kv.range(state)).build();
         }
         if (choice < 70) {
-            return op.setRequestPut(kv.put(knowledge)).build();
+            return op.setRequestPut(kv.put(state)).build();
         }
         if (choice < 85) {
             return op.setRequestDeleteRange(kv.delete()).build();
         }
         if (choice < 98 && depth < MAX_DEPTH) {
-            return op.setRequestTxn(random(knowledge, depth + 1)).build();
+            return op.setRequestTxn(random(state, depth + 1)).build();
         }
-        return choice < 99 ? op.setRequestRange(kv.range(knowledge)).build() : op.build();
+        return choice < 99 ? op.setRequestRange(kv.range(state)).build() : op.build();
     }
 
-    Compare compare(Knowledge knowledge) {
+    Compare compare(InferredState state) {
         Keys.Range range = keys.smallRange();
         Compare.Builder compare = Compare.newBuilder()
                 .setKey(range.key())
@@ -130,17 +130,17 @@ final class TxnGenerator {
         int operand = rarely() ? random.nextInt(6) : compare.getTargetValue();
         switch (operand) {
             case 0 -> compare.setVersion(random.nextInt(4));
-            case 1 -> compare.setCreateRevision(random.nextBoolean() ? 0 : near(knowledge.revision()));
-            case 2 -> compare.setModRevision(random.nextBoolean() ? 0 : near(knowledge.revision()));
+            case 1 -> compare.setCreateRevision(random.nextBoolean() ? 0 : near(state.revision()));
+            case 2 -> compare.setModRevision(random.nextBoolean() ? 0 : near(state.revision()));
             case 3 -> compare.setValue(keys.value());
-            case 4 -> compare.setLease(random.nextBoolean() ? 0 : kv.lease(knowledge));
+            case 4 -> compare.setLease(random.nextBoolean() ? 0 : kv.lease(state));
             default -> {}
         }
         return compare.build();
     }
 
     /** Returns a txn whose operation count is near the limit, at the top level or in a nested txn. */
-    private TxnRequest sized(Knowledge knowledge) {
+    private TxnRequest sized(InferredState state) {
         int size = MAX_OPS - 1 + random.nextInt(3);
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         switch (random.nextInt(4)) {
@@ -148,7 +148,7 @@ final class TxnGenerator {
             case 1 -> fill(txn, size, false);
             case 2 -> {
                 for (int i = 0; i < size; i++) {
-                    txn.addCompare(compare(knowledge));
+                    txn.addCompare(compare(state));
                 }
             }
             default -> {
@@ -173,15 +173,15 @@ final class TxnGenerator {
         }
     }
 
-    private TxnRequest chain(Knowledge knowledge, int depth) {
+    private TxnRequest chain(InferredState state, int depth) {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         if (random.nextBoolean()) {
-            txn.addCompare(compare(knowledge));
+            txn.addCompare(compare(state));
         }
         RequestOp inner = depth == 0
                 ? put(keys.key())
                 : RequestOp.newBuilder()
-                        .setRequestTxn(chain(knowledge, depth - 1))
+                        .setRequestTxn(chain(state, depth - 1))
                         .build();
         return (random.nextInt(4) == 0 ? txn.addFailure(inner) : txn.addSuccess(inner)).build();
     }

@@ -22,12 +22,12 @@ final class WatchGenerator {
 
     /** Returns the next watch step, or null if the caller should choose another kind of step. */
     @Nullable
-    Step next(Knowledge knowledge, WatchMix mix) {
+    Step next(InferredState state, WatchMix mix) {
         if (mix.streams().size() < STREAMS) {
             return new Step.OpenStream(random.nextInt(4) == 0);
         }
-        boolean wanting = mix.liveWatches() < LIVE_WATCHES;
-        if (random.nextInt(wanting ? 4 : 60) != 0) {
+        boolean needsMoreWatches = mix.liveWatches() < LIVE_WATCHES;
+        if (random.nextInt(needsMoreWatches ? 4 : 60) != 0) {
             return null;
         }
         int stream = random.nextInt(mix.streams().size());
@@ -36,8 +36,8 @@ final class WatchGenerator {
             return random.nextInt(3) == 0 ? new Step.CloseStream(stream) : null;
         }
         int choice = random.nextInt(100);
-        if ((wanting && choice < 85) || choice < 40) {
-            return new Step.CreateWatch(stream, create(knowledge, pair));
+        if ((needsMoreWatches && choice < 85) || choice < 40) {
+            return new Step.CreateWatch(stream, create(state, pair));
         }
         if (choice < 94) {
             return new Step.CancelWatch(stream, watchId(pair));
@@ -53,12 +53,12 @@ final class WatchGenerator {
         return ids.isEmpty() || random.nextInt(10) == 0 ? 4_711 : ids.get(random.nextInt(ids.size()));
     }
 
-    private WatchCreateRequest create(Knowledge knowledge, StreamPair pair) {
+    private WatchCreateRequest create(InferredState state, StreamPair pair) {
         Keys.Range range = keys.range();
         WatchCreateRequest.Builder request = WatchCreateRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
-                .setStartRevision(startRevision(knowledge))
+                .setStartRevision(startRevision(state))
                 .setProgressNotify(random.nextInt(3) == 0)
                 .setPrevKv(random.nextBoolean())
                 .setFragment(random.nextInt(4) == 0);
@@ -77,18 +77,18 @@ final class WatchGenerator {
         return request.build();
     }
 
-    private long startRevision(Knowledge knowledge) {
+    private long startRevision(InferredState state) {
         int choice = random.nextInt(100);
         if (choice < 45) {
             return 0;
         }
         if (choice < 85) {
-            long oldest = Math.max(1, Math.max(knowledge.compacted(), knowledge.revision() - 5_000));
-            return oldest + (long) (random.nextDouble() * (knowledge.revision() - oldest + 1));
+            long oldest = Math.max(1, Math.max(state.compacted(), state.revision() - 5_000));
+            return oldest + (long) (random.nextDouble() * (state.revision() - oldest + 1));
         }
         if (choice < 90) {
-            return Math.max(1, knowledge.compacted() - random.nextInt(3));
+            return Math.max(1, state.compacted() - random.nextInt(3));
         }
-        return choice < 97 ? knowledge.revision() + random.nextInt(4) : -1 - random.nextInt(3);
+        return choice < 97 ? state.revision() + random.nextInt(4) : -1 - random.nextInt(3);
     }
 }

@@ -4,7 +4,7 @@
  *
  * <p>{@link io.metastore.server.compat.differential.Generator} chooses the next
  * {@link io.metastore.server.compat.differential.Step} from the seed and the state inferred from earlier responses
- * ({@link io.metastore.server.compat.differential.Knowledge}). {@link io.metastore.server.compat.differential.LockStep}
+ * ({@link io.metastore.server.compat.differential.InferredState}). {@link io.metastore.server.compat.differential.LockStep}
  * runs the step on both servers, each of which is a {@link io.metastore.server.compat.differential.Side}.
  * {@link io.metastore.server.compat.differential.KnownDifference} lists the permitted differences, with reasons.
  *

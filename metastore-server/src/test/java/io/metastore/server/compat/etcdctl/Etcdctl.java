@@ -94,7 +94,7 @@ final class Etcdctl {
         }
 
         Result await() {
-            Eventually.await(BOUND, () -> "etcdctl ends; it printed " + out() + err(), () -> !process.isAlive());
+            Eventually.await(BOUND, () -> "etcdctl exits; it printed " + out() + err(), () -> !process.isAlive());
             return new Result(process.exitValue(), out(), err());
         }
 

@@ -297,7 +297,7 @@ abstract class EtcdctlContract {
         same("downgrade", "cancel");
         same("downgrade", "enable", "3.6.4");
         same("downgrade", "enable", "3.5");
-        sameFollowsTo("3.6.0");
+        awaitStorageVersion("3.6.0");
         same("downgrade", "validate", "3.6");
         same("downgrade", "validate", "3.5");
         same("downgrade", "enable", "3.5");
@@ -305,12 +305,12 @@ abstract class EtcdctlContract {
         same("endpoint", "status", "-w", "json");
         same("downgrade", "cancel", "-w", "json");
         same("endpoint", "status", "-w", "fields");
-        sameFollowsTo("3.7.0");
+        awaitStorageVersion("3.7.0");
         same("endpoint", "status", "-w", "json");
     }
 
     /** Waits until both servers report this storage version. */
-    private void sameFollowsTo(String storageVersion) {
+    private void awaitStorageVersion(String storageVersion) {
         for (ProcessMember member : List.of(etcd, other)) {
             var channel = member.channel();
             Eventually.await(

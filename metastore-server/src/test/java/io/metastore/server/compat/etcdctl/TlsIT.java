@@ -83,13 +83,13 @@ class TlsIT {
         try (ProcessMember etcd = new ProcessMember(Binaries.etcd(), directory.resolve("etcd")).start();
                 ProcessMember metastore =
                         new ProcessMember(Binaries.metastore(), directory.resolve("metastore")).start()) {
-            assertSameAnswers(etcd, metastore, "without an alarm");
+            assertSameResponses(etcd, metastore, "without an alarm");
             for (AlarmType alarm : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
                 for (ProcessMember member : List.of(etcd, metastore)) {
                     alarm(member, AlarmAction.ACTIVATE, alarm);
                 }
-                assertThat(answer(etcd, "GET /health")).containsEntry("status", List.of("503"));
-                assertSameAnswers(etcd, metastore, alarm.name());
+                assertThat(responseTo(etcd, "GET /health")).containsEntry("status", List.of("503"));
+                assertSameResponses(etcd, metastore, alarm.name());
                 for (ProcessMember member : List.of(etcd, metastore)) {
                     alarm(member, AlarmAction.DEACTIVATE, alarm);
                 }
@@ -97,9 +97,9 @@ class TlsIT {
         }
     }
 
-    private static void assertSameAnswers(ProcessMember etcd, ProcessMember metastore, String when) throws Exception {
+    private static void assertSameResponses(ProcessMember etcd, ProcessMember metastore, String when) throws Exception {
         for (String request : REQUESTS) {
-            assertThat(answer(metastore, request)).as("%s, %s", request, when).isEqualTo(answer(etcd, request));
+            assertThat(responseTo(metastore, request)).as("%s, %s", request, when).isEqualTo(responseTo(etcd, request));
         }
     }
 
@@ -145,7 +145,7 @@ class TlsIT {
             "GET /",
             "GET /health/");
 
-    private static Map<String, List<String>> answer(ProcessMember member, String request) throws Exception {
+    private static Map<String, List<String>> responseTo(ProcessMember member, String request) throws Exception {
         String[] parts = request.split(" ");
         HttpResponse<String> response = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)

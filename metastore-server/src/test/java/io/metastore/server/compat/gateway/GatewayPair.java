@@ -13,9 +13,9 @@ import java.util.function.Function;
 final class GatewayPair implements AutoCloseable {
     private final String etcd;
     private final RawHttp ours;
-    private final Map<String, Both> logins = new HashMap<>();
+    private final Map<String, ResponsePair> logins = new HashMap<>();
 
-    private record Both(RawHttp.Answer etcds, RawHttp.Answer ours) {}
+    private record ResponsePair(RawHttp.Response etcds, RawHttp.Response ours) {}
 
     /** Creates a pair from the two client endpoints. */
     GatewayPair(String etcd, String ours) throws IOException {
@@ -24,33 +24,33 @@ final class GatewayPair implements AutoCloseable {
     }
 
     /** Fails unless the responses match, and returns etcd's. In a header, {@code <u>} stands for user u's token. */
-    RawHttp.Answer compare(Request request) throws IOException {
+    RawHttp.Response compare(Request request) throws IOException {
         return sendToBoth(request).etcds();
     }
 
     void logIn(String user, String password) throws IOException {
-        Both answers = sendToBoth(Request.post(
+        ResponsePair responses = sendToBoth(Request.post(
                 "/v3/auth/authenticate", "{\"name\":\"%s\",\"password\":\"%s\"}".formatted(user, password)));
-        if (answers.etcds().status() == 200) {
-            logins.put(user, answers);
+        if (responses.etcds().status() == 200) {
+            logins.put(user, responses);
         }
     }
 
-    private Both sendToBoth(Request request) throws IOException {
-        Both answers;
+    private ResponsePair sendToBoth(Request request) throws IOException {
+        ResponsePair responses;
         // Use a new connection: etcd silently closes some connections and terminates some bodies twice.
         try (RawHttp http = new RawHttp(etcd)) {
-            answers = new Both(exchange(http, request, Both::etcds), exchange(ours, request, Both::ours));
+            responses = new ResponsePair(exchange(http, request, ResponsePair::etcds), exchange(ours, request, ResponsePair::ours));
         } catch (IOException failure) {
             throw new IOException(request.toString(), failure);
         }
-        assertThat(JsonAnswers.comparable(answers.ours()))
+        assertThat(JsonAnswers.comparable(responses.ours()))
                 .as("%s", request)
-                .isEqualTo(JsonAnswers.comparable(answers.etcds()));
-        return answers;
+                .isEqualTo(JsonAnswers.comparable(responses.etcds()));
+        return responses;
     }
 
-    private RawHttp.Answer exchange(RawHttp http, Request request, Function<Both, RawHttp.Answer> side)
+    private RawHttp.Response exchange(RawHttp http, Request request, Function<ResponsePair, RawHttp.Response> side)
             throws IOException {
         Map<String, String> headers = new HashMap<>(request.headers());
         logins.forEach((user, login) -> headers.replaceAll(

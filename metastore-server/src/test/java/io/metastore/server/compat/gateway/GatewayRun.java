@@ -48,15 +48,15 @@ public final class GatewayRun {
     }
 
     private void step(GatewayPair gateways, Request request) throws IOException {
-        RawHttp.Answer answer = gateways.compare(request);
+        RawHttp.Response response = gateways.compare(request);
         Matcher method = METHOD.matcher(request.path());
         calls.merge("gateway, " + (method.matches() ? method.group(1) : "other paths/"), 1, Integer::sum);
-        statuses.merge(answer.status(), 1, Integer::sum);
-        Matcher revision = REVISION.matcher(answer.body().replace(" ", ""));
+        statuses.merge(response.status(), 1, Integer::sum);
+        Matcher revision = REVISION.matcher(response.body().replace(" ", ""));
         if (revision.find()) {
             requests.revision(Long.parseLong(revision.group(1)));
         }
-        if (answer.status() == 200 && request.path().equals("/v3/auth/enable")) {
+        if (response.status() == 200 && request.path().equals("/v3/auth/enable")) {
             for (String user : JsonRequests.CALLERS) {
                 gateways.logIn(user, JsonRequests.PASSWORD);
             }

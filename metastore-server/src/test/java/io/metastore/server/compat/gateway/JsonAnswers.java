@@ -36,12 +36,12 @@ final class JsonAnswers {
 
     private JsonAnswers() {}
 
-    static String comparable(RawHttp.Answer answer) {
-        StringBuilder all = new StringBuilder().append(answer.status());
+    static String comparable(RawHttp.Response response) {
+        StringBuilder all = new StringBuilder().append(response.status());
         for (String name : HEADERS) {
-            all.append('\n').append(name).append(": ").append(answer.headers().get(name));
+            all.append('\n').append(name).append(": ").append(response.headers().get(name));
         }
-        return all.append('\n').append(comparable(answer.body())).toString();
+        return all.append('\n').append(comparable(response.body())).toString();
     }
 
     static String comparable(String body) {
@@ -62,7 +62,7 @@ final class JsonAnswers {
     }
 
     /** Returns the token in an Authenticate response. */
-    static String token(RawHttp.Answer login) {
+    static String token(RawHttp.Response login) {
         Matcher token = TOKEN.matcher(withoutSpace(login.body()));
         return token.find() ? token.group(1) : "";
     }

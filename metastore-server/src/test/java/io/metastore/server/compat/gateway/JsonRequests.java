@@ -220,7 +220,7 @@ final class JsonRequests {
                         "/v3/maintenance/alarm",
                         object(maybe("action", pick("\"GET\"", "0")), maybe("memberID", "\"0\"")));
             case 3 -> Request.post("/v3/maintenance/" + pick("defragment", "hash"), "{}");
-            case 4 -> Request.post("/v3/maintenance/transfer-leadership", object(field("targetID", number(nobody()))));
+            case 4 -> Request.post("/v3/maintenance/transfer-leadership", object(field("targetID", number(unknownMemberId()))));
             case 5 ->
                 Request.post(
                         "/v3/maintenance/downgrade",
@@ -236,7 +236,7 @@ final class JsonRequests {
     /** Returns a membership request that leaves the cluster unchanged. */
     private Request member() {
         String method = pick("add", "remove", "promote", "update");
-        String id = field("ID", number(nobody()));
+        String id = field("ID", number(unknownMemberId()));
         String urls = field("peerURLs", "[\"http://127.0.0.1:1\"]");
         return Request.post(
                 "/v3/cluster/member/" + method,
@@ -248,7 +248,7 @@ final class JsonRequests {
     }
 
     /** Returns an ID that belongs to no member. */
-    private long nobody() {
+    private long unknownMemberId() {
         return 1 + random.nextInt(9);
     }
 

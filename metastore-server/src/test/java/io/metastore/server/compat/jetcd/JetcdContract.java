@@ -76,12 +76,12 @@ abstract class JetcdContract {
 
     @Test
     void readsWhatItPut() throws Exception {
-        PutResponse put = answer(kv.put(bytes("k"), bytes("v1")));
-        PutResponse again = answer(
+        PutResponse put = resultOf(kv.put(bytes("k"), bytes("v1")));
+        PutResponse again = resultOf(
                 kv.put(bytes("k"), bytes("v2"), PutOption.builder().withPrevKV().build()));
 
-        GetResponse now = answer(kv.get(bytes("k")));
-        GetResponse before = answer(kv.get(
+        GetResponse now = resultOf(kv.get(bytes("k")));
+        GetResponse before = resultOf(kv.get(
                 bytes("k"),
                 GetOption.builder().withRevision(put.getHeader().getRevision()).build()));
 
@@ -92,17 +92,17 @@ abstract class JetcdContract {
             assertThat(found.getModRevision()).isEqualTo(again.getHeader().getRevision());
         });
         assertThat(before.getKvs().get(0).getValue()).isEqualTo(bytes("v1"));
-        assertThat(answer(kv.get(bytes("none"))).getKvs()).isEmpty();
+        assertThat(resultOf(kv.get(bytes("none"))).getKvs()).isEmpty();
     }
 
     @Test
     void listsPrefixesSortedLimitedCounted() throws Exception {
         for (int i = 0; i < 5; i++) {
-            answer(kv.put(bytes("dir/" + i), bytes("v" + i)));
+            resultOf(kv.put(bytes("dir/" + i), bytes("v" + i)));
         }
-        answer(kv.put(bytes("other"), bytes("x")));
+        resultOf(kv.put(bytes("other"), bytes("x")));
 
-        GetResponse page = answer(kv.get(
+        GetResponse page = resultOf(kv.get(
                 bytes("dir/"),
                 GetOption.builder()
                         .isPrefix(true)
@@ -110,7 +110,7 @@ abstract class JetcdContract {
                         .withSortOrder(SortOrder.DESCEND)
                         .withLimit(2)
                         .build()));
-        GetResponse count = answer(kv.get(
+        GetResponse count = resultOf(kv.get(
                 bytes("dir/"),
                 GetOption.builder().isPrefix(true).withCountOnly(true).build()));
 
@@ -119,7 +119,7 @@ abstract class JetcdContract {
         assertThat(page.getCount()).isEqualTo(5);
         assertThat(count.getKvs()).isEmpty();
         assertThat(count.getCount()).isEqualTo(5);
-        assertThat(answer(kv.delete(
+        assertThat(resultOf(kv.delete(
                                 bytes("dir/"),
                                 DeleteOption.builder().isPrefix(true).build()))
                         .getDeleted())
@@ -128,7 +128,7 @@ abstract class JetcdContract {
 
     @Test
     void txnSwapsOnlyIfCompareSucceeds() throws Exception {
-        answer(kv.put(bytes("account"), bytes("100")));
+        resultOf(kv.put(bytes("account"), bytes("100")));
         Cmp unchanged = new Cmp(bytes("account"), Cmp.Op.EQUAL, CmpTarget.value(bytes("100")));
 
         TxnResponse first = swap(unchanged, "90");
@@ -141,28 +141,28 @@ abstract class JetcdContract {
 
     @Test
     void failsWithTheErrorsOfEtcd() throws Exception {
-        answer(kv.put(bytes("k"), bytes("1")));
-        answer(kv.put(bytes("k"), bytes("2")));
-        answer(kv.compact(3));
+        resultOf(kv.put(bytes("k"), bytes("1")));
+        resultOf(kv.put(bytes("k"), bytes("2")));
+        resultOf(kv.compact(3));
 
-        assertThatThrownBy(() -> answer(
+        assertThatThrownBy(() -> resultOf(
                         kv.get(bytes("k"), GetOption.builder().withRevision(2).build())))
                 .cause()
                 .hasMessageContaining("mvcc: required revision has been compacted");
-        assertThatThrownBy(() -> answer(kv.put(
+        assertThatThrownBy(() -> resultOf(kv.put(
                         bytes("k"),
                         bytes("3"),
                         PutOption.builder().withLeaseId(4711).build())))
                 .cause()
                 .hasMessageContaining("requested lease not found");
-        assertThatThrownBy(() -> answer(kv.put(bytes(""), bytes("3"))))
+        assertThatThrownBy(() -> resultOf(kv.put(bytes(""), bytes("3"))))
                 .cause()
                 .hasMessageContaining("key is not provided");
     }
 
     @Test
     void watchesPastAndFuture() throws Exception {
-        long from = answer(kv.put(bytes("w/1"), bytes("a"))).getHeader().getRevision();
+        long from = resultOf(kv.put(bytes("w/1"), bytes("a"))).getHeader().getRevision();
         Events events = new Events();
         WatchOption option = WatchOption.builder()
                 .isPrefix(true)
@@ -170,9 +170,9 @@ abstract class JetcdContract {
                 .withPrevKV(true)
                 .build();
         try (Watch.Watcher watcher = client.getWatchClient().watch(bytes("w/"), option, events)) {
-            answer(kv.put(bytes("w/1"), bytes("b")));
-            answer(kv.put(bytes("elsewhere"), bytes("x")));
-            answer(kv.delete(bytes("w/1")));
+            resultOf(kv.put(bytes("w/1"), bytes("b")));
+            resultOf(kv.put(bytes("elsewhere"), bytes("x")));
+            resultOf(kv.delete(bytes("w/1")));
 
             events.await(3);
             assertThat(watcher.isClosed()).isFalse();
@@ -183,9 +183,9 @@ abstract class JetcdContract {
     @Test
     void watchOfCompactedHistoryFails() throws Exception {
         for (int i = 0; i < 5; i++) {
-            answer(kv.put(bytes("k"), bytes("v" + i)));
+            resultOf(kv.put(bytes("k"), bytes("v" + i)));
         }
-        answer(kv.compact(5));
+        resultOf(kv.compact(5));
         Events events = new Events();
         try (Watch.Watcher watcher = client.getWatchClient()
                 .watch(bytes("k"), WatchOption.builder().withRevision(2).build(), events)) {
@@ -205,12 +205,12 @@ abstract class JetcdContract {
                         bytes("w/"),
                         WatchOption.builder().isPrefix(true).withRevision(2).build(),
                         events)) {
-            answer(kv.put(bytes("w/1"), bytes("before")));
+            resultOf(kv.put(bytes("w/1"), bytes("before")));
             events.await(1);
 
             member.kill();
             member.start();
-            Eventually.answer(BOUND, () -> answer(kv.put(bytes("w/2"), bytes("after"))));
+            Eventually.answer(BOUND, () -> resultOf(kv.put(bytes("w/2"), bytes("after"))));
 
             events.await(2);
             assertThat(watcher.isClosed()).isFalse();
@@ -222,21 +222,21 @@ abstract class JetcdContract {
 
     @Test
     void leaseSurvivesWhileKeptAliveAndExpiryDeletesItsKeys() throws Exception {
-        long lease = answer(client.getLeaseClient().grant(4)).getID();
-        answer(kv.put(
+        long lease = resultOf(client.getLeaseClient().grant(4)).getID();
+        resultOf(kv.put(
                 bytes("mortal"),
                 bytes("v"),
                 PutOption.builder().withLeaseId(lease).build()));
-        KeepAlives answers = new KeepAlives();
+        KeepAlives keepAlives = new KeepAlives();
         long granted = System.nanoTime();
-        try (var keeping = client.getLeaseClient().keepAlive(lease, answers)) {
-            assertThat(keeping).isNotNull();
+        try (var renewal = client.getLeaseClient().keepAlive(lease, keepAlives)) {
+            assertThat(renewal).isNotNull();
             Duration twice = Duration.ofSeconds(9);
             Eventually.await(
-                    BOUND, () -> "twice its time has passed", () -> System.nanoTime() - granted > twice.toNanos());
-            assertThat(answers.ttls).isNotEmpty().allMatch(ttl -> ttl == 4);
-            assertThat(answer(kv.get(bytes("mortal"))).getCount()).isEqualTo(1);
-            assertThat(answer(client.getLeaseClient()
+                    BOUND, () -> "twice the TTL has elapsed", () -> System.nanoTime() - granted > twice.toNanos());
+            assertThat(keepAlives.ttls).isNotEmpty().allMatch(ttl -> ttl == 4);
+            assertThat(resultOf(kv.get(bytes("mortal"))).getCount()).isEqualTo(1);
+            assertThat(resultOf(client.getLeaseClient()
                                     .timeToLive(
                                             lease,
                                             LeaseOption.builder()
@@ -247,51 +247,51 @@ abstract class JetcdContract {
         }
         Eventually.await(
                 BOUND,
-                () -> "the key goes with its lease",
-                () -> answer(kv.get(bytes("mortal"))).getCount() == 0);
+                () -> "the key is deleted with its lease",
+                () -> resultOf(kv.get(bytes("mortal"))).getCount() == 0);
     }
 
     @Test
     void revokingLeaseDeletesItsKeysImmediately() throws Exception {
-        long lease = answer(client.getLeaseClient().grant(600)).getID();
-        answer(kv.put(
+        long lease = resultOf(client.getLeaseClient().grant(600)).getID();
+        resultOf(kv.put(
                 bytes("l"), bytes("v"), PutOption.builder().withLeaseId(lease).build()));
 
-        answer(client.getLeaseClient().revoke(lease));
+        resultOf(client.getLeaseClient().revoke(lease));
 
-        assertThat(answer(kv.get(bytes("l"))).getCount()).isZero();
-        assertThatThrownBy(() -> answer(client.getLeaseClient().revoke(lease)))
+        assertThat(resultOf(kv.get(bytes("l"))).getCount()).isZero();
+        assertThatThrownBy(() -> resultOf(client.getLeaseClient().revoke(lease)))
                 .cause()
                 .hasMessageContaining("requested lease not found");
     }
 
     @Test
     void supportsClusterAndMaintenanceCalls() throws Exception {
-        answer(kv.put(bytes("k"), bytes("v")));
+        resultOf(kv.put(bytes("k"), bytes("v")));
 
-        assertThat(answer(client.getClusterClient().listMember()).getMembers())
+        assertThat(resultOf(client.getClusterClient().listMember()).getMembers())
                 .singleElement()
                 .satisfies(found -> assertThat(found.getClientURIs()).containsExactly(URI.create(member.clientUrl())));
-        assertThat(answer(client.getMaintenanceClient().statusMember(member.clientUrl()))
+        assertThat(resultOf(client.getMaintenanceClient().statusMember(member.clientUrl()))
                         .getVersion())
                 .startsWith("3.7.");
-        assertThat(answer(client.getMaintenanceClient().hashKV(member.clientUrl(), 0))
+        assertThat(resultOf(client.getMaintenanceClient().hashKV(member.clientUrl(), 0))
                         .getHash())
                 .isNotZero();
-        assertThat(answer(client.getMaintenanceClient().listAlarms()).getAlarms())
+        assertThat(resultOf(client.getMaintenanceClient().listAlarms()).getAlarms())
                 .isEmpty();
-        answer(client.getMaintenanceClient().defragmentMember(member.clientUrl()));
+        resultOf(client.getMaintenanceClient().defragmentMember(member.clientUrl()));
     }
 
     private TxnResponse swap(Cmp condition, String value) throws Exception {
-        return answer(kv.txn()
+        return resultOf(kv.txn()
                 .If(condition)
                 .Then(Op.put(bytes("account"), bytes(value), PutOption.DEFAULT))
                 .Else(Op.get(bytes("account"), GetOption.DEFAULT))
                 .commit());
     }
 
-    private static <T> T answer(CompletableFuture<T> future) throws Exception {
+    private static <T> T resultOf(CompletableFuture<T> future) throws Exception {
         return future.get(BOUND.toSeconds(), TimeUnit.SECONDS);
     }
 

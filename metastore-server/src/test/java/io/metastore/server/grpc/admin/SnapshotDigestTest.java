@@ -40,7 +40,7 @@ class SnapshotDigestTest {
 
         digest.update(part(3));
         digest.update(part(4));
-        assertThat(scheduled).as("one is enough, however late it comes").hasSize(1);
+        assertThat(scheduled).as("one task covers all pending chunks").hasSize(1);
 
         assertThat(digest.digest()).isEqualTo(sha256OfParts(4));
         scheduled.remove().run();

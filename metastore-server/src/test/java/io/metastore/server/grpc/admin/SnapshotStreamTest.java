@@ -190,7 +190,7 @@ class SnapshotStreamTest {
             var parts = service.parts();
             assertThatThrownBy(parts::hasNext).hasMessageContaining("CANCELLED");
 
-            Eventually.await(Duration.ofSeconds(10), () -> "it is closed", () -> state.openBackups() == 0);
+            Eventually.await(Duration.ofSeconds(10), () -> "the backup is closed", () -> state.openBackups() == 0);
         } finally {
             state.close();
         }

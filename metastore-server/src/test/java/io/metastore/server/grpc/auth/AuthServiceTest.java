@@ -81,7 +81,7 @@ import org.slf4j.LoggerFactory;
 class AuthServiceTest {
     private static final Duration BOUND = Duration.ofSeconds(10);
     private static final String DENIED = errorText(EtcdError.PERMISSION_DENIED);
-    private static final String NOBODY = errorText(EtcdError.USER_EMPTY);
+    private static final String NO_USER = errorText(EtcdError.USER_EMPTY);
     private static final String BAD_TOKEN = errorText(EtcdError.INVALID_AUTH_TOKEN);
 
     @TempDir
@@ -124,13 +124,13 @@ class AuthServiceTest {
     @Test
     void memberAddValidatesUrlsBeforeCheckingAuth() {
         users.setUp().enable();
-        ClusterGrpc.ClusterBlockingStub anybody = ClusterGrpc.newBlockingStub(users.anonymous());
+        ClusterGrpc.ClusterBlockingStub anonymousStub = ClusterGrpc.newBlockingStub(users.anonymous());
         MemberAddRequest valid =
                 MemberAddRequest.newBuilder().addPeerURLs("http://127.0.0.1:1").build();
 
-        assertThat(failure(() -> anybody.memberAdd(MemberAddRequest.getDefaultInstance())))
+        assertThat(failure(() -> anonymousStub.memberAdd(MemberAddRequest.getDefaultInstance())))
                 .isEqualTo(errorText(EtcdError.MEMBER_BAD_URLS));
-        assertThat(failure(() -> anybody.memberAdd(valid))).isEqualTo(NOBODY);
+        assertThat(failure(() -> anonymousStub.memberAdd(valid))).isEqualTo(NO_USER);
         assertThat(failure(() -> ClusterGrpc.newBlockingStub(users.alice()).memberAdd(valid)))
                 .isEqualTo(DENIED);
     }
@@ -145,8 +145,8 @@ class AuthServiceTest {
         assertThat(failure(() -> put(alice, "r1"))).isEqualTo(DENIED);
         assertThat(failure(() -> get(alice, "r1"))).isEqualTo("OK");
         assertThat(failure(() -> get(alice, "z"))).isEqualTo(DENIED);
-        assertThat(failure(() -> put(users.anonymous(), "a1"))).isEqualTo(NOBODY);
-        assertThat(failure(() -> get(users.anonymous(), "a1"))).isEqualTo(NOBODY);
+        assertThat(failure(() -> put(users.anonymous(), "a1"))).isEqualTo(NO_USER);
+        assertThat(failure(() -> get(users.anonymous(), "a1"))).isEqualTo(NO_USER);
         assertThat(failure(() -> put(users.as("garbage"), "a1"))).isEqualTo(BAD_TOKEN);
         assertThat(failure(() -> put(users.root(), "z"))).isEqualTo("OK");
     }
@@ -353,7 +353,7 @@ class AuthServiceTest {
         assertThat(keepAlive(users.alice(), 1)).isEqualTo(DENIED);
         assertThat(keepAlive(users.alice(), 2)).isEqualTo("TTL 600");
         assertThat(keepAlive(users.alice(), 77)).isEqualTo("TTL 0");
-        assertThat(keepAlive(users.anonymous(), 2)).isEqualTo(NOBODY);
+        assertThat(keepAlive(users.anonymous(), 2)).isEqualTo(NO_USER);
         assertThat(failure(() -> alice.leaseRevoke(
                         LeaseRevokeRequest.newBuilder().setID(1).build())))
                 .isEqualTo(DENIED);
@@ -362,7 +362,7 @@ class AuthServiceTest {
                 .isEqualTo("OK");
         assertThat(failure(() -> LeaseGrpc.newBlockingStub(users.anonymous())
                         .leaseGrant(LeaseGrantRequest.getDefaultInstance())))
-                .isEqualTo(NOBODY);
+                .isEqualTo(NO_USER);
     }
 
     private static void putWithLease(Channel channel, String key, long lease) {
@@ -379,17 +379,17 @@ class AuthServiceTest {
     }
 
     private static String keepAlive(Channel channel, long id) throws Exception {
-        CompletableFuture<String> answer = new CompletableFuture<>();
+        CompletableFuture<String> reply = new CompletableFuture<>();
         var requests = LeaseGrpc.newStub(channel).leaseKeepAlive(new io.grpc.stub.StreamObserver<>() {
             @Override
             public void onNext(LeaseKeepAliveResponse response) {
-                answer.complete("TTL " + response.getTTL());
+                reply.complete("TTL " + response.getTTL());
             }
 
             @Override
             public void onError(Throwable failure) {
                 var status = io.grpc.Status.fromThrowable(failure);
-                answer.complete(status.getCode() + ": " + status.getDescription());
+                reply.complete(status.getCode() + ": " + status.getDescription());
             }
 
             @Override
@@ -397,7 +397,7 @@ class AuthServiceTest {
         });
         requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
         requests.onCompleted();
-        return answer.get(10, TimeUnit.SECONDS);
+        return reply.get(10, TimeUnit.SECONDS);
     }
 
     @Test
@@ -455,7 +455,7 @@ class AuthServiceTest {
 
         waiting.cancel(true);
 
-        Eventually.await(BOUND, () -> "her key goes", () -> count(users.root(), "a/lock/", "a/lock0") == 1);
+        Eventually.await(BOUND, () -> "alice's key is deleted", () -> count(users.root(), "a/lock/", "a/lock0") == 1);
         assertThat(held.hasHeader()).isTrue();
     }
 
@@ -487,7 +487,7 @@ class AuthServiceTest {
         member.close();
         start(StorageEngine.ROCKSDB, Map.of());
 
-        assertThat(failure(() -> put(users.anonymous(), "a1"))).isEqualTo(NOBODY);
+        assertThat(failure(() -> put(users.anonymous(), "a1"))).isEqualTo(NO_USER);
         assertThat(failure(() -> put(users.as(token), "a1"))).isEqualTo(BAD_TOKEN);
         assertThat(failure(() -> put(users.alice(), "a1"))).isEqualTo("OK");
     }
@@ -518,8 +518,8 @@ class AuthServiceTest {
         Channel alice = users.alice();
         assertThat(failure(() -> get(alice, "a1"))).isEqualTo("OK");
 
-        long ends = System.nanoTime() + Duration.ofMillis(1_200).toNanos();
-        Eventually.await(BOUND, () -> "its time passes", () -> System.nanoTime() - ends > 0);
+        long expiryNanos = System.nanoTime() + Duration.ofMillis(1_200).toNanos();
+        Eventually.await(BOUND, () -> "the token's TTL elapses", () -> System.nanoTime() - expiryNanos > 0);
 
         assertThat(failure(() -> get(alice, "a1"))).isEqualTo(BAD_TOKEN);
     }
@@ -538,9 +538,9 @@ class AuthServiceTest {
                             .build()));
             assertThat(failure(() -> put(alice, "a1"))).isEqualTo("OK");
         }
-        List<String> answers = new ArrayList<>();
+        List<String> responses = new ArrayList<>();
         for (var attempt : flood) {
-            answers.add(failure(() -> {
+            responses.add(failure(() -> {
                 try {
                     attempt.get(30, TimeUnit.SECONDS);
                 } catch (java.util.concurrent.ExecutionException failed) {
@@ -548,10 +548,10 @@ class AuthServiceTest {
                 }
             }));
         }
-        assertThat(answers)
-                .allMatch(answer -> answer.equals(errorText(EtcdError.AUTH_FAILED))
-                        || answer.equals(errorText(EtcdError.TOO_MANY_REQUESTS)));
-        assertThat(answers).contains(errorText(EtcdError.AUTH_FAILED));
+        assertThat(responses)
+                .allMatch(reply -> reply.equals(errorText(EtcdError.AUTH_FAILED))
+                        || reply.equals(errorText(EtcdError.TOO_MANY_REQUESTS)));
+        assertThat(responses).contains(errorText(EtcdError.AUTH_FAILED));
     }
 
     /** This happens when a member with many clients restarts. */

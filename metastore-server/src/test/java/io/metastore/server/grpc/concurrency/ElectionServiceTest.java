@@ -92,7 +92,7 @@ class ElectionServiceTest {
 
         assertThat(again.getLeader()).isEqualTo(leaderKey("e", 0xa1, 2));
         assertThat(again.getHeader().getRevision())
-                .as("of the attempt to stand, before the value was changed")
+                .as("revision of the campaign, before the value was changed")
                 .isEqualTo(2);
         assertThat(election.leader(named("e")).getKv().getValue()).isEqualTo(copyFromUtf8("other"));
         assertThat(election.campaign(candidate("e", 0xa1, "other")).getHeader().getRevision())
@@ -110,7 +110,7 @@ class ElectionServiceTest {
         CampaignResponse won = second.get(10, TimeUnit.SECONDS);
         assertThat(resigned.getHeader().getRevision()).isEqualTo(4);
         assertThat(won.getLeader()).isEqualTo(leaderKey("e", 0xa2, 3));
-        assertThat(won.getHeader().getRevision()).as("of its candidacy").isEqualTo(3);
+        assertThat(won.getHeader().getRevision()).as("revision of the campaign").isEqualTo(3);
     }
 
     @Test
@@ -119,16 +119,16 @@ class ElectionServiceTest {
 
         waiting(candidate("e", 0xa2, "2")).cancel(true);
 
-        Eventually.await(BOUND, () -> "its key goes", () -> range("e/a2").getKvsCount() == 0);
+        Eventually.await(BOUND, () -> "the candidate's key is deleted", () -> range("e/a2").getKvsCount() == 0);
     }
 
     /** The candidate would lead without knowing it, and block all others for as long as its lease lives. */
     @Test
     void canceledCandidateDoesNotWin() {
-        LockWaiter turn = new LockWaiter(LocalClient.ofCaller(member.channel()), copyFromUtf8("e"));
-        turn.cancel();
+        LockWaiter waiter = new LockWaiter(LocalClient.ofCaller(member.channel()), copyFromUtf8("e"));
+        waiter.cancel();
 
-        assertThatThrownBy(() -> turn.await(1).get(10, TimeUnit.SECONDS)).isInstanceOf(ExecutionException.class);
+        assertThatThrownBy(() -> waiter.await(1).get(10, TimeUnit.SECONDS)).isInstanceOf(ExecutionException.class);
     }
 
     @Test

@@ -132,7 +132,7 @@ class LockServiceTest {
         gone.cancel(true);
 
         Eventually.await(
-                BOUND, () -> "the key of the waiter goes", () -> range("l/a2").getKvsCount() == 0);
+                BOUND, () -> "the waiter's key is deleted", () -> range("l/a2").getKvsCount() == 0);
         assertThat(next.isDone()).isFalse();
         unlock(holder);
         next.get(10, TimeUnit.SECONDS);
@@ -148,18 +148,18 @@ class LockServiceTest {
                         StatusRuntimeException.class,
                         late -> assertThat(late.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
         Eventually.await(
-                BOUND, () -> "the key of the waiter goes", () -> range("l/a2").getKvsCount() == 0);
+                BOUND, () -> "the waiter's key is deleted", () -> range("l/a2").getKvsCount() == 0);
     }
 
     @Test
     void waiterWhoseKeyIsDeletedGetsAnError() throws Exception {
         ByteString holder = lock.lock(request("l", 0xa1)).getKey();
-        ListenableFuture<LockResponse> robbed = waiting("l", 0xa2);
+        ListenableFuture<LockResponse> deletedWaiter = waiting("l", 0xa2);
         unlock(copyFromUtf8("l/a2"));
 
         unlock(holder);
 
-        assertThatThrownBy(() -> robbed.get(10, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> deletedWaiter.get(10, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining("UNKNOWN: " + EtcdError.MUTEX_SESSION_EXPIRED.text());
     }

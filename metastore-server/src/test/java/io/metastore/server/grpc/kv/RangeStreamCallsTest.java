@@ -64,12 +64,12 @@ class RangeStreamCallsTest {
     private enum Client {
         READS,
         DOES_NOT_READ,
-        FINDS_MEMORY_FULL
+        OUT_OF_MEMORY
     }
 
     private static final class Call extends ServerCall<Request<RangeRequest>, EncodedResponse> {
         private final Client client;
-        private final List<Status> ends = new ArrayList<>();
+        private final List<Status> closeStatuses = new ArrayList<>();
         private int parts;
         private long sentBytes;
         private int readyBytes = 32 << 10; // gRPC's default
@@ -96,7 +96,7 @@ class RangeStreamCallsTest {
 
         @Override
         public void sendMessage(EncodedResponse part) {
-            if (client == Client.FINDS_MEMORY_FULL) {
+            if (client == Client.OUT_OF_MEMORY) {
                 close(Status.CANCELLED, new Metadata()); // as gRPC does
                 throw new OutOfMemoryError("no room for a buffer of " + part.size());
             }
@@ -106,7 +106,7 @@ class RangeStreamCallsTest {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            ends.add(status);
+            closeStatuses.add(status);
         }
 
         @Override
@@ -172,7 +172,7 @@ class RangeStreamCallsTest {
         waiting.onComplete();
 
         assertThat(first.parts).isEqualTo(1);
-        assertThat(second.ends).containsExactly(Status.OK);
+        assertThat(second.closeStatuses).containsExactly(Status.OK);
         assertThat(budget.held()).isZero();
     }
 
@@ -198,22 +198,22 @@ class RangeStreamCallsTest {
         leaderKnown.set(false);
         leader.check();
         leader.check();
-        assertThat(call.ends).isEmpty();
+        assertThat(call.closeStatuses).isEmpty();
         leader.check();
         stream.onComplete();
 
-        assertThat(call.ends).extracting(Status::getDescription).containsExactly(EtcdError.NO_LEADER.text());
+        assertThat(call.closeStatuses).extracting(Status::getDescription).containsExactly(EtcdError.NO_LEADER.text());
         assertThat(budget.held()).isZero();
     }
 
     /** The read thread must survive, because the member depends on it. */
     @Test
     void outOfMemoryForAChunkFailsOnlyItsStream() {
-        Call call = new Call(Client.FINDS_MEMORY_FULL);
+        Call call = new Call(Client.OUT_OF_MEMORY);
 
         sendRequest(call).onComplete();
 
-        assertThat(call.ends).containsExactly(Status.CANCELLED);
+        assertThat(call.closeStatuses).containsExactly(Status.CANCELLED);
         assertThat(budget.held()).isZero();
     }
 }

@@ -76,7 +76,7 @@ class ReadCallsTest {
 
     private static final class Call<Q extends MessageLite> extends ServerCall<Request<Q>, EncodedResponse> {
         private final MethodDescriptor<Request<Q>, EncodedResponse> method;
-        private final List<Status> ends = new ArrayList<>();
+        private final List<Status> closeStatuses = new ArrayList<>();
         private ServerCall.Listener<Request<Q>> listener;
 
         Call(MethodDescriptor<Request<Q>, EncodedResponse> method) {
@@ -94,7 +94,7 @@ class ReadCallsTest {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            ends.add(status);
+            closeStatuses.add(status);
         }
 
         @Override
@@ -149,13 +149,13 @@ class ReadCallsTest {
         var cancelled = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
         var waiting = sendRequest(KVGrpc.getRangeMethod(), reads::range, range);
         runReaders();
-        assertThat(waiting.ends).isEmpty();
+        assertThat(waiting.closeStatuses).isEmpty();
 
         cancelled.listener.onCancel();
         unread.listener.onComplete();
         runReaders();
 
-        assertThat(waiting.ends).containsExactly(Status.OK);
+        assertThat(waiting.closeStatuses).containsExactly(Status.OK);
         waiting.listener.onComplete();
         assertThat(budget.held()).isZero();
     }
@@ -196,9 +196,9 @@ class ReadCallsTest {
         readers.remove().run();
         readers.remove().run();
 
-        assertThat(before.ends).containsExactly(Status.OK);
-        assertThat(ranged.ends).extracting(Status::getDescription).containsExactly(EtcdError.AUTH_OLD_REVISION.text());
-        assertThat(compared.ends)
+        assertThat(before.closeStatuses).containsExactly(Status.OK);
+        assertThat(ranged.closeStatuses).extracting(Status::getDescription).containsExactly(EtcdError.AUTH_OLD_REVISION.text());
+        assertThat(compared.closeStatuses)
                 .extracting(Status::getDescription)
                 .containsExactly(EtcdError.AUTH_OLD_REVISION.text());
     }

@@ -47,8 +47,8 @@ class UnaryCallsTest {
 
     /** A call whose response stays unread until the test signals completion. */
     private static final class Call extends ServerCall<Request<RangeRequest>, EncodedResponse> {
-        private final List<Status> ends = new ArrayList<>();
-        private boolean findsMemoryFull;
+        private final List<Status> closeStatuses = new ArrayList<>();
+        private boolean outOfMemory;
 
         @Override
         public void request(int messages) {}
@@ -58,7 +58,7 @@ class UnaryCallsTest {
 
         @Override
         public void sendMessage(EncodedResponse reply) {
-            if (findsMemoryFull) {
+            if (outOfMemory) {
                 close(Status.CANCELLED, new Metadata()); // as gRPC does
                 throw new OutOfMemoryError("no room for a buffer of " + reply.size());
             }
@@ -66,7 +66,7 @@ class UnaryCallsTest {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            ends.add(status);
+            closeStatuses.add(status);
         }
 
         @Override
@@ -106,9 +106,9 @@ class UnaryCallsTest {
         refused.onComplete();
         var next = sendRequest(third);
 
-        assertThat(first.ends).containsExactly(Status.OK);
-        assertThat(second.ends).extracting(Status::getDescription).containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
-        assertThat(third.ends).containsExactly(Status.OK);
+        assertThat(first.closeStatuses).containsExactly(Status.OK);
+        assertThat(second.closeStatuses).extracting(Status::getDescription).containsExactly(EtcdError.TOO_MANY_REQUESTS.text());
+        assertThat(third.closeStatuses).containsExactly(Status.OK);
         next.onComplete();
     }
 
@@ -116,11 +116,11 @@ class UnaryCallsTest {
     @Test
     void outOfMemoryForAResponseFailsOnlyItsCall() {
         Call call = new Call();
-        call.findsMemoryFull = true;
+        call.outOfMemory = true;
 
         sendRequest(call).onComplete();
 
-        assertThat(call.ends).containsExactly(Status.CANCELLED);
+        assertThat(call.closeStatuses).containsExactly(Status.CANCELLED);
     }
 
     /** etcd's client retries a write on another member after the learner error, but not after "no leader". */
@@ -135,8 +135,8 @@ class UnaryCallsTest {
         Call atLearner = new Call();
         sendRequest(atLearner, needsLeader).onComplete();
 
-        assertThat(voter.ends).extracting(Status::getDescription).containsExactly(EtcdError.NO_LEADER.text());
-        assertThat(atLearner.ends)
+        assertThat(voter.closeStatuses).extracting(Status::getDescription).containsExactly(EtcdError.NO_LEADER.text());
+        assertThat(atLearner.closeStatuses)
                 .extracting(Status::getDescription)
                 .containsExactly(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
     }

@@ -222,8 +222,8 @@ class LeaseServiceTest {
 
     @ParameterizedTest
     @CsvSource({"60, 60", "2, 2", "1, 2", "0, 2", "-50, 2", "9000000000, 9000000000"})
-    void aShortTtlIsRaised(long asked, long granted) {
-        assertThat(grant(7, asked))
+    void aShortTtlIsRaised(long requested, long granted) {
+        assertThat(grant(7, requested))
                 .isEqualTo(LeaseGrantResponse.newBuilder()
                         .setHeader(header(1))
                         .setID(7)
@@ -265,7 +265,7 @@ class LeaseServiceTest {
     @Test
     void grantChecksSpaceBeforeAuth() {
         enableAuth();
-        long agreed = state.appliedIndex();
+        long appliedBefore = state.appliedIndex();
         user = null;
         full = true;
         assertRefused(EtcdError.NO_SPACE, () -> grant(5, 60));
@@ -273,7 +273,7 @@ class LeaseServiceTest {
         full = false;
         assertRefused(EtcdError.USER_EMPTY, () -> grant(5, 60));
 
-        assertThat(state.appliedIndex()).isEqualTo(agreed);
+        assertThat(state.appliedIndex()).isEqualTo(appliedBefore);
     }
 
     private static void assertRefused(EtcdError error, org.assertj.core.api.ThrowableAssert.ThrowingCallable call) {
@@ -382,7 +382,7 @@ class LeaseServiceTest {
         enableAuth();
         Deque<Runnable> waiting = new ArrayDeque<>();
         readers = task -> waiting.add(task);
-        var answer = LeaseGrpc.newFutureStub(channel)
+        var reply = LeaseGrpc.newFutureStub(channel)
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
                         .setID(5)
                         .setKeys(true)
@@ -394,7 +394,7 @@ class LeaseServiceTest {
         submit(new Command.Asked(Caller.MEMBER, new Command.ChangeAuth(role)));
         waiting.remove().run(); // reads the keys
 
-        assertThatThrownBy(answer::get).hasMessageContaining(EtcdError.AUTH_OLD_REVISION.text());
+        assertThatThrownBy(reply::get).hasMessageContaining(EtcdError.AUTH_OLD_REVISION.text());
     }
 
     @Test
@@ -483,10 +483,10 @@ class LeaseServiceTest {
 
         queue.demote();
 
-        assertEndedBy(EtcdError.LEADER_CHANGED);
+        assertClosedWith(EtcdError.LEADER_CHANGED);
     }
 
-    private void assertEndedBy(EtcdError error) {
+    private void assertClosedWith(EtcdError error) {
         assertThat(received).hasSize(1);
         Status status = (Status) received.remove();
         assertThat(status.getCode()).isEqualTo(error.code());
@@ -510,7 +510,7 @@ class LeaseServiceTest {
         assertRefused(EtcdError.TOO_MANY_REQUESTS, () -> client.leaseTimeToLive(withKeys));
         assertRefused(EtcdError.TOO_MANY_REQUESTS, () -> client.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
         keepAlive().onNext(keepAlive(5));
-        assertEndedBy(EtcdError.TOO_MANY_REQUESTS);
+        assertClosedWith(EtcdError.TOO_MANY_REQUESTS);
     }
 
     @Test

@@ -251,9 +251,9 @@ class WatchServiceTest {
         WatchCall needs = callThatNeedsALeader();
         needs.create("a");
         needs.next();
-        WatchCall indifferent = WatchCall.open(server.channel(true));
-        indifferent.create("a");
-        indifferent.next();
+        WatchCall leaderOptional = WatchCall.open(server.channel(true));
+        leaderOptional.create("a");
+        leaderOptional.next();
 
         server.leaderKnown.set(false);
         server.monitor.check();
@@ -269,7 +269,7 @@ class WatchServiceTest {
 
         assertThat(needs.end().getDescription()).isEqualTo("etcdserver: no leader");
         server.put("a", "2");
-        assertThat(indifferent.next().getEventsCount()).isEqualTo(1);
+        assertThat(leaderOptional.next().getEventsCount()).isEqualTo(1);
         eventually(() -> server.hub.watchers() == 1);
     }
 
@@ -386,19 +386,19 @@ class WatchServiceTest {
 
     @Test
     void serverStopsReadingFromAClientThatReadsNoResponses() throws Exception {
-        WatchCall rude = WatchCall.openWithoutReading(server().channel(true));
+        WatchCall stalledClient = WatchCall.openWithoutReading(server().channel(true));
         for (int i = 0; i < 9_000; i++) {
-            rude.create("a");
+            stalledClient.create("a");
         }
         eventually(() -> server.hub.watchers() > 1_000);
-        WatchCall polite = WatchCall.open(server.channel(true));
-        polite.create("b");
-        polite.next();
+        WatchCall readingClient = WatchCall.open(server.channel(true));
+        readingClient.create("b");
+        readingClient.next();
         assertThat(server.hub.watchers()).isLessThan(8_000);
 
-        rude.read(9_000);
+        stalledClient.read(9_000);
         for (int i = 0; i < 9_000; i++) {
-            assertThat(rude.next().getWatchId()).isEqualTo(i);
+            assertThat(stalledClient.next().getWatchId()).isEqualTo(i);
         }
     }
 }

@@ -61,8 +61,8 @@ class ResponseBatchTest {
         public ByteString parse(InputStream stream) {
             try {
                 return ByteString.readFrom(stream);
-            } catch (IOException damaged) {
-                throw new UncheckedIOException(damaged);
+            } catch (IOException malformed) {
+                throw new UncheckedIOException(malformed);
             }
         }
     };

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Forwards calls to a server, and injects an error into a fraction of the responses to which it applies. */
-final class LyingProxy implements AutoCloseable {
+final class FaultInjectingProxy implements AutoCloseable {
 
     private static final List<ServiceDescriptor> SERVICES = List.of(
             KVGrpc.getServiceDescriptor(),
@@ -38,17 +38,17 @@ final class LyingProxy implements AutoCloseable {
             HealthGrpc.getServiceDescriptor());
 
     private final ManagedChannel target;
-    private final Lie lie;
-    private final int every;
-    private final AtomicInteger occasions = new AtomicInteger();
+    private final ResponseFault fault;
+    private final int interval;
+    private final AtomicInteger candidates = new AtomicInteger();
     private final AtomicInteger altered = new AtomicInteger();
     private final Server server;
     private final String name;
 
-    LyingProxy(ManagedChannel target, Lie lie, int every) {
+    FaultInjectingProxy(ManagedChannel target, ResponseFault fault, int interval) {
         this.target = target;
-        this.lie = lie;
-        this.every = every;
+        this.fault = fault;
+        this.interval = interval;
         this.name = InProcessServerBuilder.generateName();
         InProcessServerBuilder builder = InProcessServerBuilder.forName(name).maxInboundMetadataSize(1 << 20);
         SERVICES.forEach(service -> builder.addService(forward(service)));
@@ -67,7 +67,7 @@ final class LyingProxy implements AutoCloseable {
     }
 
     /** Returns the number of altered responses. */
-    int told() {
+    int alteredCount() {
         return altered.get();
     }
 
@@ -108,7 +108,7 @@ final class LyingProxy implements AutoCloseable {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        Status closing = occasion(lie.applies(status)) ? lie.change(status) : status;
+                        Status closing = shouldInject(fault.applies(status)) ? fault.change(status) : status;
                         incoming.close(closing, new Metadata());
                     }
                 },
@@ -134,11 +134,11 @@ final class LyingProxy implements AutoCloseable {
     }
 
     private List<Message> changed(Message message) {
-        return occasion(lie.applies(message)) ? lie.change(message) : List.of(message);
+        return shouldInject(fault.applies(message)) ? fault.change(message) : List.of(message);
     }
 
-    private boolean occasion(boolean applies) {
-        boolean now = applies && occasions.incrementAndGet() % every == 0;
+    private boolean shouldInject(boolean applies) {
+        boolean now = applies && candidates.incrementAndGet() % interval == 0;
         if (now) {
             altered.incrementAndGet();
         }

@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** The state of both servers as inferred from the first one's responses, used to choose useful requests. */
-final class Knowledge {
+final class InferredState {
 
     /** Tolerances for lease timer skew between the sides: between two calls, and for a certain expiry order. */
-    private static final Duration CALL_BLUR = Duration.ofSeconds(2);
+    private static final Duration CALL_TOLERANCE = Duration.ofSeconds(2);
 
-    private static final Duration ORDER_BLUR = Duration.ofSeconds(3);
+    private static final Duration ORDER_TOLERANCE = Duration.ofSeconds(3);
 
     private final Map<Long, KnownLease> leases = new TreeMap<>();
     private final List<Long> compactions = new ArrayList<>();
@@ -31,9 +31,9 @@ final class Knowledge {
     private final Set<Long> compactedBeforeRestart = new HashSet<>();
     private final Set<Long> replacements = new HashSet<>();
     private boolean alarmed;
-    private Duration restartBlur = Duration.ZERO;
+    private Duration restartTolerance = Duration.ZERO;
 
-    private record KnownLease(long ttlSeconds, long endsNanos) {}
+    private record KnownLease(long ttlSeconds, long expiryNanos) {}
 
     long revision() {
         return revision;
@@ -62,13 +62,13 @@ final class Knowledge {
     }
 
     /** Whether the first lease expires before the second by more than the timing tolerance. */
-    boolean endsBefore(long lease, long other) {
+    boolean expiresBefore(long lease, long other) {
         KnownLease first = leases.get(lease);
         KnownLease second = leases.get(other);
         return first != null
                 && second != null
-                && second.endsNanos - first.endsNanos
-                        > ORDER_BLUR.plus(restartBlur).toNanos();
+                && second.expiryNanos - first.expiryNanos
+                        > ORDER_TOLERANCE.plus(restartTolerance).toNanos();
     }
 
     /**
@@ -79,9 +79,9 @@ final class Knowledge {
         return replacements.contains(revision);
     }
 
-    void learn(Rpc rpc, Answer answer) {
-        answer.messages().forEach(this::learnRevision);
-        if (!answer.isOk()) {
+    void learn(Rpc rpc, RpcResult result) {
+        result.messages().forEach(this::learnRevision);
+        if (!result.isOk()) {
             return;
         }
         Message request = rpc.request();
@@ -116,20 +116,20 @@ final class Knowledge {
         leases.remove(id);
     }
 
-    void alarmsAreOff() {
+    void alarmsCleared() {
         alarmed = false;
     }
 
     /** A restart resets each lease to its full TTL, counted from when that side came back up. */
     void restarted(Duration took) {
         compactedBeforeRestart.addAll(compactions);
-        restartBlur = restartBlur.plus(took);
+        restartTolerance = restartTolerance.plus(took);
         leases.replaceAll((id, lease) -> known(lease.ttlSeconds));
     }
 
     /** The tolerance, in seconds, between the remaining TTLs that the two servers report. */
-    long blurSeconds() {
-        return CALL_BLUR.plus(restartBlur).toSeconds() + 1;
+    long toleranceSeconds() {
+        return CALL_TOLERANCE.plus(restartTolerance).toSeconds() + 1;
     }
 
     private static KnownLease known(long ttlSeconds) {

@@ -7,23 +7,23 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** A server's complete response to one call: its messages in order and its final status. */
-record Answer(List<Message> messages, Status.Code code, String text) {
+record RpcResult(List<Message> messages, Status.Code code, String text) {
 
-    Answer {
+    RpcResult {
         messages = List.copyOf(messages);
     }
 
-    static Answer of(List<Message> messages, Status status) {
+    static RpcResult of(List<Message> messages, Status status) {
         String text = status.getDescription() == null ? "" : status.getDescription();
-        return new Answer(messages, status.getCode(), text);
+        return new RpcResult(messages, status.getCode(), text);
     }
 
     boolean isOk() {
         return code == Status.Code.OK;
     }
 
-    Answer withMessages(List<Message> others) {
-        return new Answer(others, code, text);
+    RpcResult withMessages(List<Message> others) {
+        return new RpcResult(others, code, text);
     }
 
     /** Returns the only response message of a successful call. */

@@ -26,14 +26,14 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** An error to inject into responses. The comparison must detect every such error. */
-final class Lie {
+final class ResponseFault {
 
     private final String name;
     private final Predicate<Message> applies;
     private final Function<Message, List<Message>> change;
     private final Function<Status, Status> changeStatus;
 
-    private Lie(
+    private ResponseFault(
             String name,
             Predicate<Message> applies,
             Function<Message, List<Message>> change,
@@ -66,30 +66,30 @@ final class Lie {
         return name;
     }
 
-    static List<Lie> all() {
-        List<Lie> lies = new ArrayList<>();
-        lies.addAll(aboutKeys());
-        lies.addAll(aboutTxns());
-        lies.addAll(aboutLeases());
-        lies.addAll(aboutTheServer());
-        lies.addAll(aboutWatches());
-        lies.add(error("another text", status -> status.withDescription(status.getDescription() + ".")));
-        lies.add(error("another code", status -> Status.ABORTED.withDescription(status.getDescription())));
-        return lies;
+    static List<ResponseFault> all() {
+        List<ResponseFault> faults = new ArrayList<>();
+        faults.addAll(kvFaults());
+        faults.addAll(txnFaults());
+        faults.addAll(leaseFaults());
+        faults.addAll(serverFaults());
+        faults.addAll(watchFaults());
+        faults.add(error("another text", status -> status.withDescription(status.getDescription() + ".")));
+        faults.add(error("another code", status -> Status.ABORTED.withDescription(status.getDescription())));
+        return faults;
     }
 
-    private static List<Lie> aboutKeys() {
+    private static List<ResponseFault> kvFaults() {
         return List.of(
-                of("count + 1", RangeResponse.class, Lie::any, range -> range.toBuilder()
+                of("count + 1", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
                         .setCount(range.getCount() + 1)
                         .build()),
-                of("more flipped", RangeResponse.class, Lie::any, range -> range.toBuilder()
+                of("more flipped", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
                         .setMore(!range.getMore())
                         .build()),
                 of("last key missing", RangeResponse.class, range -> range.getKvsCount() > 0, range -> range.toBuilder()
                         .removeKvs(range.getKvsCount() - 1)
                         .build()),
-                of("first and last key swapped", RangeResponse.class, range -> range.getKvsCount() > 1, Lie::swapped),
+                of("first and last key swapped", RangeResponse.class, range -> range.getKvsCount() > 1, ResponseFault::swapped),
                 kv("value changed", kv -> kv.toBuilder()
                         .setValue(kv.getValue().concat(ByteString.copyFromUtf8("!")))
                         .build()),
@@ -105,30 +105,30 @@ final class Lie {
                 kv(
                         "lease added",
                         kv -> kv.toBuilder().setLease(kv.getLease() + 7).build()),
-                of("header revision + 1", RangeResponse.class, Lie::any, range -> range.toBuilder()
+                of("header revision + 1", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
                         .setHeader(later(range.getHeader()))
                         .build()),
-                of("cluster id changed", RangeResponse.class, Lie::any, range -> range.toBuilder()
+                of("cluster id changed", RangeResponse.class, ResponseFault::any, range -> range.toBuilder()
                         .setHeader(range.getHeader().toBuilder().setClusterId(5))
                         .build()),
-                of("stream chunk without keys", RangeStreamResponse.class, Lie::any, chunk -> chunk.toBuilder()
+                of("stream chunk without keys", RangeStreamResponse.class, ResponseFault::any, chunk -> chunk.toBuilder()
                         .setRangeResponse(
                                 chunk.getRangeResponse().toBuilder().clearKvs().setMore(true))
                         .build()),
                 of("prev_kv missing", PutResponse.class, PutResponse::hasPrevKv, put -> put.toBuilder()
                         .clearPrevKv()
                         .build()),
-                of("header revision of put + 1", PutResponse.class, Lie::any, put -> put.toBuilder()
+                of("header revision of put + 1", PutResponse.class, ResponseFault::any, put -> put.toBuilder()
                         .setHeader(later(put.getHeader()))
                         .build()),
-                of("deleted + 1", DeleteRangeResponse.class, Lie::any, delete -> delete.toBuilder()
+                of("deleted + 1", DeleteRangeResponse.class, ResponseFault::any, delete -> delete.toBuilder()
                         .setDeleted(delete.getDeleted() + 1)
                         .build()));
     }
 
-    private static List<Lie> aboutTxns() {
+    private static List<ResponseFault> txnFaults() {
         return List.of(
-                of("succeeded flipped", TxnResponse.class, Lie::any, txn -> txn.toBuilder()
+                of("succeeded flipped", TxnResponse.class, ResponseFault::any, txn -> txn.toBuilder()
                         .setSucceeded(!txn.getSucceeded())
                         .build()),
                 of(
@@ -153,12 +153,12 @@ final class Lie {
                         }));
     }
 
-    private static List<Lie> aboutLeases() {
+    private static List<ResponseFault> leaseFaults() {
         return List.of(
-                of("granted ttl + 1", LeaseGrantResponse.class, Lie::any, grant -> grant.toBuilder()
+                of("granted ttl + 1", LeaseGrantResponse.class, ResponseFault::any, grant -> grant.toBuilder()
                         .setTTL(grant.getTTL() + 1)
                         .build()),
-                of("kept alive ttl - 1", LeaseKeepAliveResponse.class, Lie::any, alive -> alive.toBuilder()
+                of("kept alive ttl - 1", LeaseKeepAliveResponse.class, ResponseFault::any, alive -> alive.toBuilder()
                         .setTTL(alive.getTTL() - 1)
                         .build()),
                 of(
@@ -186,28 +186,28 @@ final class Lie {
                 }));
     }
 
-    private static List<Lie> aboutTheServer() {
+    private static List<ResponseFault> serverFaults() {
         return List.of(
-                of("hash changed", HashKVResponse.class, Lie::any, hash -> hash.toBuilder()
+                of("hash changed", HashKVResponse.class, ResponseFault::any, hash -> hash.toBuilder()
                         .setHash(hash.getHash() ^ 1)
                         .build()),
-                of("compact revision of hash", HashKVResponse.class, Lie::any, hash -> hash.toBuilder()
+                of("compact revision of hash", HashKVResponse.class, ResponseFault::any, hash -> hash.toBuilder()
                         .setCompactRevision(hash.getCompactRevision() + 1)
                         .build()),
-                of("no storage version", StatusResponse.class, Lie::any, status -> status.toBuilder()
+                of("no storage version", StatusResponse.class, ResponseFault::any, status -> status.toBuilder()
                         .clearStorageVersion()
                         .build()),
-                of("empty database", StatusResponse.class, Lie::any, status -> status.toBuilder()
+                of("empty database", StatusResponse.class, ResponseFault::any, status -> status.toBuilder()
                         .clearDbSizeInUse()
                         .build()),
-                of("member renamed", MemberListResponse.class, Lie::any, list -> {
+                of("member renamed", MemberListResponse.class, ResponseFault::any, list -> {
                     MemberListResponse.Builder changed = list.toBuilder();
                     changed.getMembersBuilder(0).setName("other");
                     return changed.build();
                 }));
     }
 
-    private static List<Lie> aboutWatches() {
+    private static List<ResponseFault> watchFaults() {
         Predicate<WatchResponse> hasEvents = watch -> watch.getEventsCount() > 0;
         return List.of(
                 replaced("response lost", hasEvents, watch -> List.of()),
@@ -226,13 +226,13 @@ final class Lie {
                 event("event lost", watch -> watch.removeEvents(0)),
                 event("event invented", watch -> watch.addEvents(watch.getEvents(0))),
                 event(
-                        "put told as delete",
+                        "event type flipped",
                         watch -> watch.setEvents(
                                 0,
                                 watch.getEvents(0).toBuilder()
                                         .setTypeValue(1 - watch.getEvents(0).getTypeValue()))),
                 event(
-                        "prev_kv of nothing",
+                        "prev_kv added or removed",
                         watch -> watch.setEvents(
                                 0,
                                 watch.getEvents(0).hasPrevKv()
@@ -271,39 +271,39 @@ final class Lie {
         return true;
     }
 
-    private static <T extends Message> Lie of(
+    private static <T extends Message> ResponseFault of(
             String name, Class<T> type, Predicate<T> applies, Function<T, Message> change) {
-        return new Lie(
+        return new ResponseFault(
                 type.getSimpleName() + ": " + name,
                 message -> type.isInstance(message) && applies.test(type.cast(message)),
                 message -> List.of(change.apply(type.cast(message))),
                 Function.identity());
     }
 
-    private static Lie replaced(
+    private static ResponseFault replaced(
             String name, Predicate<WatchResponse> applies, Function<WatchResponse, List<Message>> change) {
-        return new Lie(
+        return new ResponseFault(
                 "WatchResponse: " + name,
                 message -> message instanceof WatchResponse watch && applies.test(watch),
                 message -> change.apply((WatchResponse) message),
                 Function.identity());
     }
 
-    private static Lie event(String name, Function<WatchResponse.Builder, WatchResponse.Builder> change) {
+    private static ResponseFault event(String name, Function<WatchResponse.Builder, WatchResponse.Builder> change) {
         return of(
                 name, WatchResponse.class, watch -> watch.getEventsCount() > 0, watch -> change.apply(watch.toBuilder())
                         .build());
     }
 
-    private static Lie kv(String name, Function<KeyValue, KeyValue> change) {
+    private static ResponseFault kv(String name, Function<KeyValue, KeyValue> change) {
         return of(
                 "key-value: " + name, RangeResponse.class, range -> range.getKvsCount() > 0, range -> range.toBuilder()
                         .setKvs(0, change.apply(range.getKvs(0)))
                         .build());
     }
 
-    private static Lie error(String name, Function<Status, Status> change) {
-        return new Lie("error: " + name, message -> false, List::of, change);
+    private static ResponseFault error(String name, Function<Status, Status> change) {
+        return new ResponseFault("error: " + name, message -> false, List::of, change);
     }
 
     private static RangeResponse swapped(RangeResponse range) {

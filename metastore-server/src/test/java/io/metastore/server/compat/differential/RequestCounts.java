@@ -4,7 +4,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Counts a build's requests with matching responses, by service. */
-final class Tally {
+final class RequestCounts {
     private final Map<String, Integer> byService = new ConcurrentSkipListMap<>();
 
     /** Adds request counts, keyed by full method name ({@code service/method}). */

@@ -20,32 +20,32 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Records one watch stream on one side. Written by gRPC's thread and read by the run, under this object's monitor. */
-final class WatchTape implements ClientResponseObserver<WatchRequest, WatchResponse> {
+final class WatchRecorder implements ClientResponseObserver<WatchRequest, WatchResponse> {
 
     private static final long EVERY_WATCHER = -1;
 
     private final Queue<WatchCreateRequest> pendingCreates = new ArrayDeque<>();
-    private final List<WatchResponse> createAnswers = new ArrayList<>();
+    private final List<WatchResponse> createResponses = new ArrayList<>();
     private final List<Recording> recordings = new ArrayList<>();
     private final Map<Long, Recording> open = new HashMap<>();
     private long streamProgressRevision;
     private @Nullable Status end;
-    private @Nullable String breach;
+    private @Nullable String violation;
     private ClientCallStreamObserver<WatchRequest> requests;
 
     @SuppressWarnings("NullAway.Init") // beforeStart sets the field before any use
-    private WatchTape() {}
+    private WatchRecorder() {}
 
-    static WatchTape open(Side side, boolean hasLeader) {
-        WatchTape tape = new WatchTape();
+    static WatchRecorder open(Side side, boolean hasLeader) {
+        WatchRecorder recorder = new WatchRecorder();
         WatchGrpc.WatchStub stub = WatchGrpc.newStub(side.channel()).withWaitForReady();
         if (hasLeader) {
             Metadata headers = new Metadata();
             headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
             stub = stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
         }
-        stub.watch(tape);
-        return tape;
+        stub.watch(recorder);
+        return recorder;
     }
 
     @Override
@@ -65,7 +65,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
                 .build());
     }
 
-    synchronized void askProgress() {
+    synchronized void requestProgress() {
         send(WatchRequest.newBuilder()
                 .setProgressRequest(io.metastore.api.rpc.WatchProgressRequest.getDefaultInstance())
                 .build());
@@ -102,8 +102,8 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     /** Returns the create responses, including rejections, in request order. */
-    synchronized List<WatchResponse> createAnswers() {
-        return List.copyOf(createAnswers);
+    synchronized List<WatchResponse> createResponses() {
+        return List.copyOf(createResponses);
     }
 
     /** Returns all created watches, in order. Hold this object's monitor while reading them. */
@@ -121,12 +121,12 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     /** Returns this side's first invariant violation, if any. */
-    synchronized @Nullable String breach() {
+    synchronized @Nullable String violation() {
         return recordings.stream()
-                .map(Recording::breach)
+                .map(Recording::violation)
                 .filter(found -> found != null)
                 .findFirst()
-                .orElse(breach);
+                .orElse(violation);
     }
 
     /** Waits up to the timeout for the condition, rechecking it after each response. */
@@ -164,7 +164,7 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
             streamProgressRevision = response.getHeader().getRevision();
             open.values().stream().filter(each -> each.cancels().isEmpty()).forEach(each -> each.progress(response));
         } else if (recording == null) {
-            note("a response to no watch of the stream: " + response);
+            note("a response for an unknown watch: " + response);
         } else if (response.getCanceled()) {
             recording.canceled(response);
         } else if (response.getEventsCount() == 0) {
@@ -176,9 +176,9 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
 
     private void recordCreated(WatchResponse response) {
         WatchCreateRequest request = pendingCreates.poll();
-        createAnswers.add(response);
+        createResponses.add(response);
         if (request == null) {
-            note("a created response that was not asked for: " + response);
+            note("a created response without a request: " + response);
             return;
         }
         if (response.getEventsCount() > 0) {
@@ -192,8 +192,8 @@ final class WatchTape implements ClientResponseObserver<WatchRequest, WatchRespo
     }
 
     private void note(String found) {
-        if (breach == null) {
-            breach = found;
+        if (violation == null) {
+            violation = found;
         }
     }
 }
